@@ -8,6 +8,7 @@
  * ```
  */
 
+import { globSync } from "node:fs";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { runScript, UsageError } from "./command_line.ts";
@@ -30,6 +31,10 @@ const TEST = [
   "--preload=./scripts/run_tests/default_timeout.ts",
 ];
 
+function find(glob: string): string[] {
+  return globSync(glob, { cwd: ROOT }).sort();
+}
+
 /** All campaigns, by name. */
 export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   sim: {
@@ -40,18 +45,17 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     description:
       "the randomized tests with fresh seeds and five times the cases, and whole matrices",
     args: [
-      ...TEST,
-      "tests/base/**/*_test.ts",
-      "tests/codec/**/*_test.ts",
-      "tests/*/checkers/**/*_test.ts",
-      "tests/*/protocol/**/*_test.ts",
-      "tests/*/simulator/**/*_test.ts",
-      "tests/*/wire/**/*_test.ts",
-      "tests/playground/worker/*_run_test.ts",
+      ...RUN,
+      "scripts/run_tests.ts",
+      // The files run in parallel, so the slow ones start first.
+      "tests/chat/cli/chat_stops_test.ts",
       "tests/app/cli/campaigns_test.ts",
       "tests/app/cli/simulate_saved_test.ts",
       "tests/multicast/cli/simulate_test.ts",
-      "tests/chat/cli/chat_stops_test.ts",
+      ...find("tests/playground/worker/*_run_test.ts"),
+      ...find("tests/*/{checkers,protocol,simulator,wire}"),
+      "tests/base",
+      "tests/codec",
     ],
     env: { MPCOMM_EFFORT: "5", MPCOMM_SEED: "random" },
   },
