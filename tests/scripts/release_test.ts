@@ -129,7 +129,8 @@ async function start({ system, runtime }: Platform, path: string, cache: string)
   const env = { XDG_CACHE_HOME: cache, TMPDIR: dirname(cache) };
   const result = await run(path, ["--version"], { env });
   if (system !== SYSTEM) {
-    const stderr = `mpcomm: ${path} is made for ${system}, this is ${SYSTEM}\n`;
+    const stderr = `mpcomm: ${path} is made for ${system}, this is ${SYSTEM}: ` +
+      "use the file for this system\n";
     assert.deepEqual(result, { code: 1, stdout: "", stderr });
     return;
   }
