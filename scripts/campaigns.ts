@@ -8,7 +8,8 @@
  * ```
  */
 
-import { globSync } from "node:fs";
+// A named import of globSync would fail in an old Deno, before the version is checked.
+import fs from "node:fs";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { runScript, UsageError } from "./command_line.ts";
@@ -18,7 +19,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 /** A long check. */
 interface Campaign {
   readonly description: string;
-  /** The arguments of `deno`. */
+  /** The arguments of `deno`. One with a `*` stands for the paths that match it. */
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -30,10 +31,6 @@ const TEST = [
   "--no-check",
   "--preload=./scripts/run_tests/default_timeout.ts",
 ];
-
-function find(glob: string): string[] {
-  return globSync(glob, { cwd: ROOT }).sort();
-}
 
 /** All campaigns, by name. */
 export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
@@ -52,8 +49,8 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
       "tests/app/cli/campaigns_test.ts",
       "tests/app/cli/simulate_saved_test.ts",
       "tests/multicast/cli/simulate_test.ts",
-      ...find("tests/playground/worker/*_run_test.ts"),
-      ...find("tests/*/{checkers,protocol,simulator,wire}"),
+      "tests/playground/worker/*_run_test.ts",
+      "tests/*/{checkers,protocol,simulator,wire}",
       "tests/base",
       "tests/codec",
     ],
@@ -128,9 +125,13 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
 };
 
+function expandGlob(arg: string): string[] {
+  return arg.includes("*") ? fs.globSync(arg, { cwd: ROOT }).sort() : [arg];
+}
+
 /** Runs a campaign with further arguments, and returns its exit code. */
 async function run({ args, env }: Campaign, more: readonly string[]): Promise<number> {
-  const options = { args: [...args, ...more], cwd: ROOT, env: { ...env } };
+  const options = { args: [...args.flatMap(expandGlob), ...more], cwd: ROOT, env: { ...env } };
   return (await new Deno.Command(Deno.execPath(), options).spawn().status).code;
 }
 
