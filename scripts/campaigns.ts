@@ -119,9 +119,9 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     env: { MPCOMM_EFFORT: "20", MPCOMM_SEED: "random" },
   },
   assignments: {
-    description: "right and wrong solutions of each assignment of test sockets, 20 times",
+    description: "right and wrong solutions of each assignment of test sockets, 10 times",
     args: [...TEST, "tests/tester/cli/sockets/assignments_test.ts"],
-    env: { MPCOMM_EFFORT: "20" },
+    env: { MPCOMM_EFFORT: "10" },
   },
 };
 

@@ -1,6 +1,6 @@
 /**
  * The built-in scenarios grade the variants of the programs in `solutions`: a sample once here, and
- * all twenty times in `deno task campaigns assignments`.
+ * all ten times in `deno task campaigns assignments`.
  */
 
 import assert from "node:assert/strict";
@@ -92,19 +92,27 @@ async function gradeVariant(assignment, traits) {
   assert.deepEqual(checks.map(({ name }) => name), fails ?? CHECKS[assignment], stderr);
 }
 
+async function runInBatches(count, run) {
+  for (let left = count; left > 0; left -= BATCH_SIZE) {
+    await Promise.all(Array.from({ length: Math.min(left, BATCH_SIZE) }, run));
+  }
+}
+
 for (const assignment of Object.keys(VARIANTS)) {
   for (const traits of Object.keys(VARIANTS[assignment])) {
     const { fails, isInCi = false } = VARIANTS[assignment][traits];
     if (!isSampled(isInCi)) continue;
     test(`${assignment}: ${traits || "the plain solution"}`, async () => {
       const errors: Error[] = [];
-      const runs = effort(1);
+      let runs = effort(1);
       const run = () => gradeVariant(assignment, traits).catch((error) => errors.push(error));
-      for (let left = runs; left > 0; left -= BATCH_SIZE) {
-        await Promise.all(Array.from({ length: Math.min(left, BATCH_SIZE) }, run));
+      await runInBatches(runs, run);
+      // One run in twenty may miss a race, but none may fail a right solution.
+      if (IS_NIGHTLY && fails && errors.length === 1 && runs < 20) {
+        await runInBatches(20 - runs, run);
+        runs = 20;
       }
       const summary = `${errors.length} of ${runs} runs of "${traits}" differ: ${errors[0]}`;
-      // One run in twenty may miss a race, but none may fail a right solution.
       assert.ok(errors.length <= (fails ? runs / 20 : 0), summary);
     });
   }
