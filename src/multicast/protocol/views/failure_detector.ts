@@ -147,6 +147,11 @@ export class FailureDetector {
     return this.#failureTimeoutMs / HEARTBEATS_PER_TIMEOUT;
   }
 
+  /** See `FailureDetectorQueries.promiseTimeoutMs`. */
+  get promiseTimeoutMs(): Millis {
+    return this.#failureTimeoutMs + MAX_ROUND_TRIP_MS;
+  }
+
   /** When to call `tick` next. */
   get deadline(): Millis {
     return this.#isReportSent ? this.#checkAt : -Infinity;

@@ -65,6 +65,13 @@ export interface FailureDetectorQueries {
   isUnreachable(p: ProcessId): boolean;
   /** 0 if the detector has heartbeats of its own between all members. */
   readonly heartbeatMs: Millis;
+  /**
+   * How long a coordinator with a quorum waits for the promises of the other reachable members. A
+   * member may be heard without hearing the coordinator, and not notice unless it monitors it.
+   *
+   * @default {Infinity}
+   */
+  readonly promiseTimeoutMs?: Millis;
 }
 
 const FIRST_RETRY_MS: Millis = 20;
@@ -98,6 +105,8 @@ export class ViewChange {
   /** The number of promises at the last check, and when that number last changed. */
   #promiseCount = 0;
   #promiseCountChangedAt: Millis = -Infinity;
+  /** Since when the promises for `#ownBallot` have been a quorum; Infinity while they aren't. */
+  #quorumSince: Millis = Infinity;
   #proposal: Successor | null = null;
   /**
    * The latest ballot in which this member proposed a new value, rather than repeating an accepted
@@ -178,6 +187,7 @@ export class ViewChange {
     const round = Math.floor(this.#promisedBallot / BALLOTS_PER_ROUND) + rounds;
     this.#ownBallot = round * BALLOTS_PER_ROUND + this.#self;
     this.#promises.clear();
+    this.#quorumSince = Infinity;
     this.#acceptors.clear();
     this.#proposal = null;
     this.#retryTimer.restart();
@@ -306,7 +316,7 @@ export class ViewChange {
     }
   }
 
-  /** Proposes once a quorum has promised and all other members are unreachable. */
+  /** Proposes once a quorum has promised and all other members are unreachable or overdue. */
   #propose(now: Millis): void {
     // Refresh this member's promise, since some members may have become reachable again.
     this.#promises.set(this.#self, this.#freeze(this.#ownBallot));
@@ -320,8 +330,13 @@ export class ViewChange {
       this.#promiseCountChangedAt = now;
       if (hasBrokenLink(this.#promises)) this.#retryTimer.restart();
     }
-    if (!this.hasQuorum(this.#promises)) return;
-    if (this.awaitedMembers.some((p) => !this.#detector.isUnreachable(p))) return;
+    if (!this.hasQuorum(this.#promises)) {
+      this.#quorumSince = Infinity;
+      return;
+    }
+    this.#quorumSince = Math.min(this.#quorumSince, now);
+    const isOverdue = now - this.#quorumSince >= (this.#detector.promiseTimeoutMs ?? Infinity);
+    if (!isOverdue && this.awaitedMembers.some((p) => !this.#detector.isUnreachable(p))) return;
     // Just after a partition heals, some members still consider each other unreachable. Wait for
     // their updated promises.
     if (

@@ -77,3 +77,15 @@ Deno.test("a member that stops receiving during a view change doesn't block it",
   scene.drop({ to: e });
   scene.waitForView(a, b, c);
 });
+
+Deno.test("a member that only fails to hear the coordinator doesn't block a view change", () => {
+  // e doesn't monitor a. Only a suspects d, so e learns of no suspicion, and never freezes.
+  const scene = new Scene(5, "fifo");
+  const [a, b, c, d, e] = scene.peers;
+  scene.drop({ from: a, to: e }, { from: d, to: a });
+  scene.waitUntilSent({ from: a, type: "freeze" });
+  scene.drop({ from: a, to: e });
+  scene.runFor(12_000);
+  assert.equal(scene.countSent({ type: "propose" }), 0, "e's promise may be in a long queue");
+  scene.waitForView(a, b, c, d);
+});
