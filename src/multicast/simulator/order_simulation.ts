@@ -401,7 +401,7 @@ export class OrderSimulation extends Simulation {
   /**
    * Returns the unfinished processes that should have finished. With fixed membership, a process
    * that waits for a crashed one isn't required to finish. With dynamic membership, no process is
-   * required to finish if the quorum is lost, nor is a joiner whose contacts have all exited.
+   * required to finish if the quorum is lost, nor is a joiner whose contacts lead to no member.
    */
   #findStuck(
     crashed: ReadonlySet<ProcessId>,

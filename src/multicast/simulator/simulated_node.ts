@@ -164,11 +164,23 @@ export function excludeBlockedByCrash(
   return unfinished.filter(({ process }) => !crashedOrBlocked.has(process));
 }
 
-/** Returns whether a process needs others to join or for a quorum, and knows no reachable one. */
+/** Returns whether a process needs others to join or for a quorum, and knows none that can help. */
 export function hasNoReachableContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
-  const { isNonMember, waitingFor, view } = nodes[p]!.process.group;
-  const ids = isNonMember ? waitingFor : view?.members.map(({ id }) => id) ?? [];
-  return (isNonMember || ids.length > 2) && ids.every((q) => q === p || !isReachable(nodes[q]!));
+  const { isNonMember, view } = nodes[p]!.process.group;
+  if (isNonMember) return !canReachMember(p, nodes);
+  const ids = view?.members.map(({ id }) => id) ?? [];
+  return ids.length > 2 && ids.every((q) => q === p || !isReachable(nodes[q]!));
+}
+
+/** A joiner reaches a member directly, or through a contact that can itself join. */
+function canReachMember(joiner: ProcessId, nodes: readonly SimulatedNode[]): boolean {
+  const known = new Set([joiner]);
+  for (const p of known) {
+    const { isNonMember, waitingFor } = nodes[p]!.process.group;
+    if (!isNonMember) return true;
+    for (const q of waitingFor) if (isReachable(nodes[q]!)) known.add(q);
+  }
+  return false;
 }
 
 /** Says why a node has exited, as the reason for a skipped event. */
