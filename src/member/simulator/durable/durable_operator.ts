@@ -159,10 +159,13 @@ export class DurableOperator {
     if (time.nowMs < options.faultPeriodMs + UPDATE_FILES_AFTER_MS) return;
     for (const process of cluster.runningProcesses) {
       const isFounder = cluster.latest === null && !process.store.state?.view;
+      // All voters must hear a moved member, but an empty one sends only to those in its file.
+      const isMovedAndEmpty = !process.store.state?.groupId &&
+        cluster.servers.some((server) => server.process === process && cluster.hasMoved(server));
       const needsUpdate = (server: Server) => {
         const listed = process.contacts.find(({ name }) => name === server.contact.name);
         if (listed?.host === server.contact.host) return false;
-        if (listed === undefined && !cluster.hasMoved(server)) return isFounder;
+        if (listed === undefined && !cluster.hasMoved(server)) return isFounder || isMovedAndEmpty;
         // A learner may have copied a view that has already ended.
         const isStopped = !process.group?.view || process.group.status.state === "cut-off";
         return !cluster.hasDirectAddress(server) || isStopped;

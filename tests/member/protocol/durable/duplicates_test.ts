@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { recoverState } from "../../../../src/member/protocol/durable/disaster_recovery.ts";
 import { DUPLICATE_DISKS, type Server } from "../../../../src/member/simulator/durable/cluster.ts";
+import { DurableOperator } from "../../../../src/member/simulator/durable/durable_operator.ts";
 import { stepUntil } from "../../../bounded_loops.ts";
 import { Scene } from "./scene.ts";
 
@@ -203,6 +204,24 @@ for (const kind of ["host name", "NAT"] as const) {
     assert.equal(scene.viewAt("a"), "abc");
   });
 }
+
+Deno.test("a moved member with an empty disk needs a file that lists a member added since", () => {
+  const scene = new Scene({ faultPeriodMs: 20_000 });
+  const operator = new DurableOperator(scene, scene.cluster);
+  const b = scene.server("b");
+  scene.run();
+  scene.switchOff("b");
+  scene.cluster.replaceDisk(b);
+  scene.cluster.move(b);
+  for (const name of "ac") cut(scene, b, scene.server(name), 8000);
+  scene.start("b");
+  operator.addMember();
+  scene.run(12_000);
+  assert.equal(scene.viewAt("a"), "acd");
+  assert.match(warningsAt(scene, "a"), /if it has moved, update every machines file/);
+  scene.run(6000); // The operator does that after the fault period.
+  assert.equal(scene.viewAt("b"), "abcd");
+});
 
 Deno.test("a whole group moves to other addresses without waiting for a timeout", () => {
   const scene = production();
