@@ -54,7 +54,6 @@ export class EntryStream {
   #positions: StreamPosition[] = [];
   /** Entries before this one are known to be deleted. */
   #firstIndex = 1;
-  #holeCount = 0;
   /** The latest entry that this coordinator has deleted individually. */
   #deletedUpTo = 0;
   /**
@@ -89,7 +88,6 @@ export class EntryStream {
     this.#wasDeleted ||= this.#missingFailure !== null;
     if (bounds instanceof StreamFailure) throw bounds;
     this.#firstIndex = Math.max(1, bounds.first);
-    this.#holeCount = bounds.holes;
     this.#positions.splice(0, this.#countWhile(({ index }) => index < this.#firstIndex));
     return bounds;
   }
@@ -259,9 +257,12 @@ export class EntryStream {
     return { messages, missing };
   }
 
-  /** Returns the messages known to be missing right before an entry, or null. */
-  *missingBefore({ index, lastSeq, messages }: Entry): Task<Deletion | null> {
-    if (index > this.#firstIndex && this.#holeCount === 0) return null;
+  /**
+   * Returns the messages that are missing right before the entry that `readNext(from)` has found.
+   * Returns null if there are none, or if that read has skipped nothing.
+   */
+  *missingBefore({ index, lastSeq, messages }: Entry, from: number): Task<Deletion | null> {
+    if (index === from && index > this.#firstIndex) return null;
     let previous: Entry | null = null;
     while (previous === null && --index >= this.#firstIndex) previous = yield* this.get(index);
     const missing = { first: (previous?.lastSeq ?? 0) + 1, last: lastSeq - messages.length };

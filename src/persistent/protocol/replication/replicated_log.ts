@@ -233,11 +233,11 @@ export class ReplicatedLog implements MessageLog {
   /** Checks whether the oldest messages that members may need are missing. */
   *checkOldest(): Task<void> {
     const oldest = yield* this.#stream.readNext(1, this.#ledger.position.index);
-    if (oldest !== null) yield* this.#checkMissingBefore(oldest);
+    if (oldest !== null) yield* this.#checkMissingBefore(oldest, 1);
   }
 
-  *#checkMissingBefore(entry: Entry): Task<void> {
-    const missing = yield* this.#stream.missingBefore(entry);
+  *#checkMissingBefore(entry: Entry, from: number): Task<void> {
+    const missing = yield* this.#stream.missingBefore(entry, from);
     if (missing === null || missing.last <= this.#ledger.position.prunedUpTo) return;
     this.#unrecordedDeletions.push(missing);
   }
@@ -261,7 +261,7 @@ export class ReplicatedLog implements MessageLog {
       const entry = yield* this.#stream.readNext(startIndex, index);
       if (entry === null) return; // The stream has lost its tail, so the next append will be refused.
       // A member that resumes here must be notified of lost messages that it would have received.
-      yield* this.#checkMissingBefore(entry);
+      yield* this.#checkMissingBefore(entry, startIndex);
       const message = entry.messages.find((message) => message.at >= at);
       // If no message matches, the matching message was in a deleted entry.
       lookup = { from: at, to: message?.at ?? at, seq: message?.seq ?? entry.lastSeq + 1 };

@@ -142,6 +142,24 @@ for (const damage of ["deleted", "damaged"] as const) {
     assert.deepEqual(deliverToBen(stage), [1, 3]);
     assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], [{ first: 2, last: 2 }]]);
   });
+
+  Deno.test(`a member that returns after td is told of a recent entry that is ${damage}`, () => {
+    const stage = new Stage({ tdMs: 1000 });
+    const one = stage.start("one");
+    one.ask("register", "ben");
+    one.ask("disconnect", "ben");
+    one.ask("register", "ada");
+    one.ask("msend", "ada");
+    stage.pass(1100);
+    one.ask("msend", "ada");
+    one.ask("msend", "ada");
+    const index = indexOf(stage, 2);
+    if (damage === "deleted") stage.states.delete(index, stage.time.nowMs);
+    else stage.states.latest.stream!.slots[index - 1] = damage;
+    stage.pass(10);
+    one.ask("reconnect", "ben");
+    assert.deepEqual(historyOf(stage).deletions, [{ first: 2, last: 2 }]);
+  });
 }
 
 Deno.test("after a trim, the bucket's checkpoint counts even if its own entry was deleted padding", () => {
