@@ -35,17 +35,18 @@ export function checkStaleLeaders({ terms = [] }: PersistentHistory): Persistent
 
 /**
  * Checks that a new leader continues from the group time that it last synchronized with, to within
- * the round-trip time of that synchronization. The time may be further ahead if an intervening
- * leader's clock was ahead, because time in the store never decreases.
+ * the round-trip time of that synchronization. Time in the store never decreases, so it may be
+ * further ahead if the clock of an intervening leader was, or that of a restored state's leader.
  */
 export function checkGroupTime({ terms = [] }: PersistentHistory): PersistentViolation | null {
-  for (const [i, { leader, storedAt, aheadMs, lastClockSync }] of terms.entries()) {
+  for (const [i, { leader, storedAt, aheadMs, lastClockSync, recoveredTerm }] of terms.entries()) {
     if (lastClockSync === null) continue;
     const { term, roundTripMs } = lastClockSync;
     const syncedAheadMs = terms[term]!.aheadMs;
-    const interveningAheadMs = terms.slice(term + 1, i).map(({ aheadMs }) => aheadMs);
-    const maxAheadMs = Math.max(syncedAheadMs + roundTripMs, ...interveningAheadMs) +
-      ROUNDING_ERROR_MS;
+    const storedAheadMs = terms.slice(0, i)
+      .filter((_, earlier) => earlier > term || earlier === recoveredTerm)
+      .map(({ aheadMs }) => aheadMs);
+    const maxAheadMs = Math.max(syncedAheadMs + roundTripMs, ...storedAheadMs) + ROUNDING_ERROR_MS;
     if (aheadMs >= syncedAheadMs - roundTripMs - ROUNDING_ERROR_MS && aheadMs <= maxAheadMs) {
       continue;
     }

@@ -201,6 +201,8 @@ export interface TermRecord {
    * led that term.
    */
   readonly lastClockSync: { readonly term: number; readonly roundTripMs: Millis } | null;
+  /** The term whose state this one starts from, or -1. A restore may bring back any term. */
+  readonly recoveredTerm?: number | undefined;
   /**
    * Of the requests that the leader replied to, the one that arrived last; null if it sent no
    * replies.

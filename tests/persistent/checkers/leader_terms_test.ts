@@ -46,3 +46,12 @@ Deno.test("a leader that never synchronized its clock may have any time, and the
   assert.deepEqual(verdicts({}, { aheadMs: 900 }, { aheadMs: 900, lastClockSync: HEARD }), []);
   assert.equal(verdicts({}, { aheadMs: 900 }, { aheadMs: 901, lastClockSync: HEARD }).length, 1);
 });
+
+Deno.test("the group's time may catch up with that of a restored state, and of no other term", () => {
+  const lastClockSync = { term: 1, roundTripMs: 0 };
+  const after = (aheadMs: number, recoveredTerm: number) =>
+    verdicts({ aheadMs: 900 }, {}, { aheadMs, lastClockSync, recoveredTerm });
+  assert.deepEqual(after(900, 0), []);
+  assert.equal(after(901, 0).length, 1);
+  assert.equal(after(900, 1).length, 1);
+});

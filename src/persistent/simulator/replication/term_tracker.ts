@@ -94,17 +94,20 @@ export class TermTracker implements StreamObserver {
 
   /** The terms that started, for the checkers. */
   get records(): TermRecord[] {
-    return this.#startedTerms.map(
-      ({ term: { leader, aheadMs, lastClockSync, lastAnswered }, storedAt }) => {
-        const syncedTermIndex = this.#startedTerms.findIndex(({ term }) =>
-          term.name === lastClockSync?.name
-        );
-        const clockSync = lastClockSync === null
-          ? null
-          : { term: syncedTermIndex, roundTripMs: lastClockSync.roundTripMs };
-        return { leader: leader + 1, storedAt, aheadMs, lastClockSync: clockSync, lastAnswered };
-      },
-    );
+    const indexOf = (name: string) =>
+      this.#startedTerms.findIndex(({ term }) => term.name === name);
+    return this.#startedTerms.map(({ term, storedAt }) => {
+      const { leader, aheadMs, lastClockSync, lastAnswered, recoveryPlan } = term;
+      return {
+        leader: leader + 1,
+        storedAt,
+        aheadMs,
+        lastClockSync: lastClockSync &&
+          { term: indexOf(lastClockSync.name), roundTripMs: lastClockSync.roundTripMs },
+        recoveredTerm: indexOf(recoveryPlan.state.term),
+        lastAnswered,
+      };
+    });
   }
 
   /** Records that a coordinator proposes a term, at group time `time`. */
