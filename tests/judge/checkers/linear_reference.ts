@@ -18,7 +18,9 @@ export function isLinearizable(
   const tried = new Set<string>();
   const search = (left: readonly Operation[], value: unknown): boolean => {
     if (left.every(({ end }) => end === Infinity)) return true;
-    const state = `${JSON.stringify(value)} ${left.map((each) => operations.indexOf(each))}`;
+    // Otherwise each order of n appends would be a state of its own.
+    const key = empty === "" && !mayBeRead(String(value), left) ? "unread" : JSON.stringify(value);
+    const state = `${key} ${left.map((each) => operations.indexOf(each))}`;
     if (tried.has(state)) return false;
     tried.add(state);
     return left.some((next) => {
@@ -28,6 +30,13 @@ export function isLinearizable(
     });
   };
   return search(operations.filter(({ failed }) => !failed), initial);
+}
+
+/** Whether one of these operations expects a text, or one that further appends can make of it. */
+function mayBeRead(text: string, operations: readonly Operation[]): boolean {
+  return operations.some(({ value, old }) =>
+    [value, old].some((expected) => String(expected ?? "").startsWith(text))
+  );
 }
 
 /** Whether an order respects real time and explains the answers in it. */
