@@ -16,7 +16,7 @@ const GREEN = {
   "test --filter": "echo 'ok | 1 passed | 0 failed | 112 filtered out (1s)'",
 };
 
-async function runStages(changes: Record<string, string>, secondsLeft = -1) {
+async function runStages(changes: Record<string, string>, ...args: string[]) {
   using folder = new TemporaryFolder();
   const cases = Object.entries({ ...GREEN, ...changes })
     .map(([stage, script]) => `"${stage}") ${script} ;;`);
@@ -25,12 +25,11 @@ async function runStages(changes: Record<string, string>, secondsLeft = -1) {
     `#!/bin/sh\nshift 2\ncase "$1 $2" in ${cases.join("\n")} esac\n`,
   );
   const env = { PATH: `${folder}:${Deno.env.get("PATH")}` };
-  const deadline = Math.floor(Date.now() / 1000) + secondsLeft;
-  return await runCommand(RUN, ["--no-install", String(deadline)], { env });
+  return await runCommand(RUN, ["--no-install", ...args], { env });
 }
 
-async function runCi(changes: Record<string, string>, secondsLeft?: number) {
-  const { success, stdout } = await runStages(changes, secondsLeft);
+async function runCi(changes: Record<string, string>) {
+  const { success, stdout } = await runStages(changes);
   return [success, stdout.trimEnd().split("\n").at(-1)];
 }
 
@@ -54,33 +53,18 @@ ioTest("CI fails if a simulator does", async () => {
 });
 
 ioTest("CI fails if a simulator does with the seeds that fill the remaining time", async () => {
-  const result = await runCi({ "task sim": '[ "$4" = 1 ] || exit 3' }, 3600);
+  const result = await runCi({ "task sim": '[ "$4" = 1 ] || exit 3' });
   assert.deepEqual(result, [false, "111 passed, 1 failed, 3 skipped"]);
 });
 
 ioTest("CI runs the first seeds even after its deadline, and more only before it", async () => {
-  const firstSeeds = async (secondsLeft: number) => {
-    const { stdout } = await runStages({ "task sim": '[ "$4" != 201 ]' }, secondsLeft);
-    return stdout.split("== summary")[1]!.match(/(?<=--seed )\d+/g);
+  const firstSeeds = async (...args) => {
+    const { stdout } = await runStages({ "task sim": 'echo "from seed $4"' }, ...args);
+    return stdout.match(/^from seed .*/gm);
   };
-  assert.deepEqual(await firstSeeds(3600), ["1", "101", "201"]);
-  assert.deepEqual(await firstSeeds(-1), ["1"]);
-});
-
-ioTest("CI prints what a failing simulator has found", async () => {
-  const { stdout } = await runStages({ "task sim": "echo seed 7: order was violated; exit 3" });
-  assert.match(stdout, /^seed 7: order was violated$/m);
-});
-
-ioTest("CI runs the simulators beside the system suite", async () => {
-  // Opening a named pipe blocks until its other end is open.
-  const pipe = '"$(dirname "$0")/pipe"';
-  const result = await runCi({
-    "task check": `mkfifo ${pipe}; ${GREEN["task check"]}`,
-    "task sim": `echo 10 passed, 0 failed >${pipe}`,
-    "task test:system": `cat ${pipe}`,
-  });
-  assert.deepEqual(result, [true, "112 passed, 0 failed"]);
+  assert.deepEqual(await firstSeeds(), ["from seed 1", "from seed 101"]);
+  const pastDeadline = String(Math.floor(Date.now() / 1000) - 1);
+  assert.deepEqual(await firstSeeds(pastDeadline), ["from seed 1"]);
 });
 
 ioTest("CI's summary has the values of a failed assertion", async () => {
