@@ -81,7 +81,9 @@ ioTest("an interrupted comparison server checks the partial run", async () => {
 ioTest("a second comparison server is refused, and the first one's run holds", async () => {
   await using tap = DatagramTap.open();
   await using group = await groupBehind(tap);
-  const first = group.compare("--messages", "150", "--interval", "5-15ms");
+  // Process 1 must stay a member for as long as the second server takes to start.
+  const patient = ["--failure-timeout", "60s"];
+  const first = group.compare("--messages", "150", "--interval", "5-15ms", ...patient);
   await inMidRun(group.peers, tap);
   // So the first run can't come to its end before the second one is refused.
   tap.hold();

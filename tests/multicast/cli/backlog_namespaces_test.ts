@@ -20,12 +20,13 @@ const PORT = 7001;
 
 /**
  * What happens to a machine's TCP packets to another member, once it has sent so many bytes. They
- * are few, because on a busy machine a sender may soon find TCP slower, and stop using it.
+ * fit into the first window, because on a busy machine a sender may soon find TCP slower, and stop
+ * using it.
  */
 const FAULTS = {
   blocked: { afterBytes: 0, verdict: "reject with icmp type admin-prohibited" },
-  reset: { afterBytes: 100_000, verdict: "reject with tcp reset" },
-  dropped: { afterBytes: 100_000, verdict: "drop" },
+  reset: { afterBytes: 10_000, verdict: "reject with tcp reset" },
+  dropped: { afterBytes: 10_000, verdict: "drop" },
 };
 
 type Fault = keyof typeof FAULTS;
