@@ -229,6 +229,9 @@ export const EXPERIMENTS = {
   "size-3": groupOfSize(3),
   "size-10": groupOfSize(10),
   "size-30": groupOfSize(30),
+  "size-3-corosync": corosyncOfSize(3),
+  "size-10-corosync": corosyncOfSize(10),
+  "size-30-corosync": corosyncOfSize(30),
   "last-delivery": lastDelivery("--order", "lamport"),
   "last-delivery-sequencer": lastDelivery("--order", "sequencer", "--sequencer", "auto"),
 } as const satisfies Readonly<Record<string, Experiment>>;
@@ -298,19 +301,37 @@ function groupOfSize(members: number): Experiment {
   return {
     system: "mpcomm",
     title: "mpcomm peer, closed",
-    async measure({ executable, hasOffloads }) {
-      await using machines = await Machines.startOnBridge(members + 1);
-      if (!hasOffloads) await machines.disableOffloads();
-      const setup = { launch: launcherOf(executable), secretFile: await writeSecret() };
-      const run = await mpcomm("lamport", setup).start(machines, FOLDER, members);
-      const single = { ...MEASUREMENTS.one, members, messages: SIZE_DELIVERIES.single / members };
-      const messages = SIZE_DELIVERIES.load / members ** 2;
-      const load = { ...MEASUREMENTS.large, members, senders: members, messages };
-      const figures = await runOnce(machines, run, single);
-      const { perSecond } = await runOnce(machines, run, load);
-      return { ...figures, perSecond };
+    async measure(setup) {
+      const closed = { launch: launcherOf(setup.executable), secretFile: await writeSecret() };
+      return await atSize(setup, mpcomm("lamport", closed), members);
     },
   };
+}
+
+function corosyncOfSize(members: number): Experiment {
+  return {
+    system: "corosync",
+    title: "corosync, closed",
+    measure: async (setup) =>
+      await atSize(setup, corosync({ keyFile: await writeCorosyncKey() }), members),
+  };
+}
+
+/** The figures of one message at a time, and the rate when all members send. */
+async function atSize(
+  { hasOffloads }: Setup,
+  contender: Contender,
+  members: number,
+): Promise<Figures> {
+  await using machines = await Machines.startOnBridge(members + 1);
+  if (!hasOffloads) await machines.disableOffloads();
+  const run = await contender.start(machines, FOLDER, members);
+  const single = { ...MEASUREMENTS.one, members, messages: SIZE_DELIVERIES.single / members };
+  const messages = SIZE_DELIVERIES.load / members ** 2;
+  const load = { ...MEASUREMENTS.large, members, senders: members, messages };
+  const figures = await runOnce(machines, run, single);
+  const { perSecond } = await runOnce(machines, run, load);
+  return { ...figures, perSecond };
 }
 
 async function memberSetup(executable: string, group: Group): Promise<MemberSetup> {

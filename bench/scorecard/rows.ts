@@ -79,10 +79,13 @@ function sizeRows(members: 3 | 10 | 30): Row[] {
   const experiment = `size-${members}` as const;
   const single = latency("size", `${members} members, one message at a time`, experiment, "p50");
   const cost = { ...single, what: "the same: datagrams per message" };
+  const load = rate("size", `${members} members, all send 1000 B: messages/s`, experiment);
+  const reference = { experiment: `${experiment}-corosync` } as const;
+  const isLarge = members === 30;
   return [
-    row(single, null),
+    row(single, isLarge ? ["under", 1.5] : null, reference),
     row({ ...cost, figure: "datagramsPerMessage" }, null),
-    row(rate("size", `${members} members, all send 1000 B: messages/s`, experiment), null),
+    row(load, isLarge ? ["over", 0.6] : null, reference),
   ];
 }
 
