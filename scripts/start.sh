@@ -108,7 +108,9 @@ mpcomm_open_cache() {
 # Sets mpcomm_tuning to the runtime's further flags for the program's arguments. A machine may have many
 # participants, and a coordinator runs for months: those two give up a little speed for less memory.
 # Code that was compiled with other flags is of no use to them, and theirs would replace it. For a
-# peer's flags, see PEER_FLAGS in src/os/self_command.ts.
+# peer's flags, see PEER_FLAGS in src/os/self_command.ts. A chat and a manager are mostly idle, and
+# would spend a third of their CPU time on optimizing code. They have a code cache of their own, because
+# a class may start all its chats on one machine.
 #
 # Sets mpcomm_nice to a command that lowers the priority, or to nothing. A backup yields the CPU to the
 # group; with a still lower priority it might read more slowly than the store is pruned.
@@ -123,6 +125,9 @@ mpcomm_tune() {
   ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help'*)
     mpcomm_tuning= ;;
   ' peer '*) mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=60000' ;;
+  ' chat '* | ' manager '*)
+    DENO_DIR=${DENO_DIR:-}/unoptimized
+    mpcomm_tuning='--v8-flags=--no-maglev,--no-turbofan' ;;
   ' participant '*)
     mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;

@@ -439,6 +439,8 @@ ioTest(
       const [line, flags] of [
         ["participant a.conf --exec join", /no-turbofan/],
         ["peer --name a", new RegExp(`^${PEER_FLAGS.join(" ")}$`)],
+        ["chat ada", /no-maglev/],
+        ["manager", /no-maglev/],
         ["coordinator c.conf", /max-semi-space-size/],
         ["coordinator backup b.db", /pretenuring/],
         ["judge history.edn", /max-old-space-size/],
