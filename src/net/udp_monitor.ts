@@ -46,7 +46,7 @@ export function explainsSilence(
 export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
   readonly #socket: DatagramSocket;
   readonly #options: UdpMonitorOptions<Peer>;
-  readonly #timer = setInterval(() => this.#tick(), SILENCE_TICK_MS);
+  #timer: ReturnType<typeof setInterval> | null = null;
   readonly #closeController = new AbortController();
   #watches: readonly Watch<Peer>[] = [];
 
@@ -54,6 +54,17 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
   constructor(socket: DatagramSocket, options: UdpMonitorOptions<Peer>) {
     this.#socket = socket;
     this.#options = options;
+    this.setActive(true);
+  }
+
+  /** An inactive monitor forgets its peers, and doesn't wake the process. */
+  setActive(isActive: boolean): void {
+    if (isActive) this.#timer ??= setInterval(() => this.#tick(), SILENCE_TICK_MS);
+    if (isActive || this.#timer === null) return;
+    clearInterval(this.#timer);
+    this.#timer = null;
+    this.#watches = [];
+    if (this.#socket.onTraffic === this.#onTraffic) this.#socket.onTraffic = null;
   }
 
   /** The reported peers that are still silent. */
@@ -68,9 +79,8 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.setActive(false);
     this.#closeController.abort();
-    if (this.#socket.onTraffic === this.#onTraffic) this.#socket.onTraffic = null;
   }
 
   #tick(): void {

@@ -52,6 +52,7 @@ import {
   decodeMemberReply,
   decodeMemberRequest,
 } from "../../src/multicast/wire/member_requests.ts";
+import { isPartDatagram, MessageParts } from "../../src/multicast/wire/message_parts.ts";
 import {
   createProbeReply,
   decodeProbe,
@@ -111,6 +112,7 @@ import {
   dataFrame,
   datagramsOf,
   helloFrame,
+  relayedFrame,
   RUN,
   SELF,
   SIZE,
@@ -203,6 +205,8 @@ const FRAMES: Parser = {
   what: "a group's datagram",
   samples: [
     ...datagramsOf(helloFrame(12.5, 3.25, 3)),
+    ...datagramsOf(helloFrame(12.5, 3.25, 8 | 16)),
+    ...datagramsOf(relayedFrame(2, 3, 300, { sent: 4, clock: 301 })),
     ...datagramsOf(bestEffortFrame(300, text("loose"), 1, 3)),
     ...datagramsOf(dataFrame({
       ...{ flags: 1, clock: 300, sent: 70_002, acks: [70_000, 300, 3], gaps: [3, 3, 5, 300] },
@@ -230,6 +234,21 @@ const MEMBERS = [
   { id: 7, incarnation: 0, name: "ada", host: "127.0.0.1", port: 7001 },
   { id: 2 ** 32 - 1, incarnation: 3, name: "Bén", host: "2001:db8::1", port: 65_535 },
 ];
+
+const [FIRST_PART, LAST_PART] = new MessageParts(60).split(text("x".repeat(61)), MEMBERS[0], 0);
+
+const PARTS: Parser = {
+  what: "a part of a long message",
+  samples: [LAST_PART],
+  read(input) {
+    if (!isPartDatagram(input)) return null;
+    const parts = new MessageParts(60);
+    parts.receive(FIRST_PART);
+    const result = parts.receive(input);
+    return result === "malformed" ? null : result;
+  },
+};
+
 const SUCCESSOR: Successor = {
   ...{ members: MEMBERS, joiners: [1], left: [0], cut: [300, 70_000], time: 2 ** 40 },
 };
@@ -353,6 +372,7 @@ export const WIRE_PARSERS: readonly Parser[] = [
     read: identifyFromReply,
   },
   FRAMES,
+  PARTS,
   {
     what: "a durable group's datagram",
     samples: durable.DATAGRAMS.map((message) => encodeDurableMessage(message).slice()),

@@ -14,7 +14,7 @@ import { listAwaitedNames, removeAwaitedMembers } from "./simulated_operator.ts"
 /** How often an operator checks for a stuck member. */
 const OPERATOR_POLL_MS: Millis = 1000;
 
-/** The group doesn't grow beyond this many members. */
+/** The group doesn't grow beyond this many members, unless it starts with more. */
 const MAX_MEMBERS = 7;
 
 const PROGRAM_FAULTS = ["reads nothing", "reads slowly", "gives no snapshot"] as const;
@@ -241,7 +241,9 @@ export class FaultInjector {
   #resize(): void {
     const { managedProcesses } = this.#deployment;
     const isGrowing = managedProcesses.length <= 2 || this.#random.chance(0.5);
-    if (isGrowing && managedProcesses.length < MAX_MEMBERS) this.#deployment.addMember();
+    const mayGrow = managedProcesses.length < MAX_MEMBERS ||
+      this.#world.options.members > MAX_MEMBERS;
+    if (isGrowing && mayGrow) this.#deployment.addMember();
     else {this.#deployment.removeMember(
         managedProcesses[this.#random.below(managedProcesses.length)]!,
       );}

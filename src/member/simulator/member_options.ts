@@ -2,6 +2,7 @@
 
 import { TOTAL_ORDERS } from "../../base/order_traits.ts";
 import type { PathHints } from "../../multicast/protocol/discovery/named_group_options.ts";
+import { RELEASED_KNOB } from "../../multicast/simulator/released_processes.ts";
 import { SEQUENCER_KNOB } from "../../multicast/simulator/sequencer_knob.ts";
 import { CONNECTIONS_KNOB } from "../../multicast/simulator/simulated_connection.ts";
 import {
@@ -93,6 +94,7 @@ export const MEMBER_LOAD_KNOBS = {
     `The order of messages: ${TOTAL_ORDERS.join(" or ")}`,
   ),
   sequencer: SEQUENCER_KNOB,
+  releasedRate: RELEASED_KNOB,
   failureTimeoutMs: setting(
     ["--failure-timeout", "--patience"],
     duration(200, 60_000),

@@ -3,6 +3,8 @@
  */
 
 import { Random } from "../../base/random.ts";
+import { GROUP_LIMITS } from "../../multicast/protocol/limits.ts";
+import { drawReleases } from "../../multicast/simulator/released_processes.ts";
 import {
   defaultMemberRun,
   type MemberFaults,
@@ -14,6 +16,10 @@ import { drawTimingFaults, withBacklog } from "./timing_swarm.ts";
 /** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
 const LONG_RUN_STREAM = 16;
+const LARGE_GROUP_STREAM = 22;
+
+/** A few groups are large, or become large or small as their members come and go. */
+const LARGE_GROUP_SHARE = 0.03;
 
 /** A few runs last long enough to reach the timeouts of a minute. */
 const LONG_RUN_SHARE = 0.04;
@@ -59,8 +65,21 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     ? drawLongRun(seed, random)
     : random.chance(PAIR_RUN_SHARE)
     ? pairRun(seed)
-    : withBacklog(drawShortRun(seed));
+    : withLargeGroup(withBacklog(drawShortRun(seed)));
   return { ...run, bootstrap };
+}
+
+function withLargeGroup(run: MemberSimulationOptions): MemberSimulationOptions {
+  const random = new Random([run.seed, LARGE_GROUP_STREAM]);
+  if (!random.chance(LARGE_GROUP_SHARE)) return run;
+  const members = GROUP_LIMITS.smallGroupSize + random.below(4);
+  return {
+    ...run,
+    members,
+    // The group as a whole sends about as much as a small one.
+    intervalMaxMs: 4 * run.intervalMaxMs,
+    ...drawReleases(random),
+  };
 }
 
 /** Draws a small group in which state transfers or slow programs outlast a leave's timeout. */

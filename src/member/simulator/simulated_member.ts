@@ -27,6 +27,7 @@ import type {
 import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
+import { isReleased, RELEASED_LIMITS } from "../../multicast/simulator/released_processes.ts";
 import { preferredSequencer } from "../../multicast/simulator/sequencer_knob.ts";
 import type { Connection } from "../../multicast/wire/channel_connections.ts";
 import { SimulatedHost, startClock } from "../../simulation/simulator/simulated_host.ts";
@@ -421,6 +422,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   #makeGroup(): ProgramGroup {
     const { options, parts } = this.#world;
     const codec = this.#codec;
+    const pathHints = pathHintsOf(options);
     const outbox: NamedGroupOutbox = {
       open: (...channel) => codec.open(...channel),
       close: (channelId) => codec.close(channelId),
@@ -447,7 +449,9 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
         ),
         failureTimeoutMs: options.failureTimeoutMs,
         fragmentBytes: codec.fragmentBytes,
-        pathHints: pathHintsOf(options),
+        pathHints: isReleased(options, this.number)
+          ? { limits: { ...pathHints.limits, ...RELEASED_LIMITS } }
+          : pathHints,
         isWatched: (member) => this.liveness.isWatched(member),
         random: randomStream(options, PROTOCOL_STREAM, this.number),
         codec: stateCodec,

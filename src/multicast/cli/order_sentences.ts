@@ -6,7 +6,12 @@
 import type { ProcessId } from "../../base/process.ts";
 import type { Blocker, WaitReason } from "../protocol/frame.ts";
 
-const LIST_FORMAT = new Intl.ListFormat("en-GB");
+/** Created at its first use, which takes a tenth of a process's start-up time. */
+let listFormat: Intl.ListFormat | undefined;
+
+/** A longer list of awaited processes is shortened to its first few. */
+const MAX_AWAITED_NAMES = 11;
+const SHORTENED_NAMES = 3;
 
 const EVENT_VERBS = { multicast: "multicast", receive: "received", deliver: "delivered" };
 
@@ -28,7 +33,8 @@ export interface BlockerNames {
 
 /** "p0, p1 and p2" */
 export function listNames(names: readonly string[]): string {
-  return LIST_FORMAT.format(names);
+  listFormat ??= new Intl.ListFormat("en-GB");
+  return listFormat.format(names);
 }
 
 /** "0:1 t=3", or "0:1" if the time is NaN, as in an order without a clock. */
@@ -92,7 +98,12 @@ function describeAwaited(
   headTime: number,
   names: BlockerNames,
 ): string {
-  const processes = listNames(positions.map((p) => names.process(p)));
+  const allNames = positions.map((p) => names.process(p));
+  const processes = listNames(
+    allNames.length <= MAX_AWAITED_NAMES
+      ? allNames
+      : [...allNames.slice(0, SHORTENED_NAMES), `${allNames.length - SHORTENED_NAMES} more`],
+  );
   switch (reason) {
     case "clock":
       return `${processes} to reach time ${headTime}`;

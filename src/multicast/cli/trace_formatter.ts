@@ -73,7 +73,9 @@ export class TraceFormatter {
       case "receive-hello":
         return describeArrival(labelHandshake(event), peer, self);
       case "ready":
-        return "handshake done: everyone has heard from everyone";
+        return event.isRelayed
+          ? "handshake done: everyone is ready; in this large group, senders relay the acks"
+          : "handshake done: everyone has heard from everyone";
       case "sequencer":
         return `${peer} is the sequencer`;
       case "multicast":
@@ -88,6 +90,12 @@ export class TraceFormatter {
       case "receive-ack":
         return describeArrival(labelAck(event.time), peer, self) + this.#describeAcked(event) +
           (event.isEarly ? `; its time counts only after ${peer}'s earlier messages` : "");
+      case "send-announcement":
+        return `${self} announced to ${peer}: ${this.#describeAnnounced(event)}`;
+      case "receive-announcement":
+        return `${describeArrival("an announcement", peer, self)}: ${
+          this.#describeAnnounced(event)
+        }`;
       case "send-probe":
         return `${self} asked ${peer} for an ack`;
       case "receive-probe":
@@ -136,6 +144,13 @@ export class TraceFormatter {
 
   #describeAcked({ segments }: EventOf<"send-ack" | "receive-ack">): string {
     return segments.length === 0 ? "" : `, for ${this.#list(segments)}`;
+  }
+
+  #describeAnnounced(
+    { segment, time }: EventOf<"send-announcement" | "receive-announcement">,
+  ): string {
+    if (Number.isNaN(time)) return `enough members have ${this.#label(segment)}`;
+    return `all have ${this.#label(segment)}, and have reached time ${time}`;
   }
 
   #describeQueue({ segments, count, blockers }: EventOf<"queue">): string {

@@ -45,7 +45,11 @@ import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
-import { encodeViewMessage, MAX_MEMBER_HOST_LENGTH } from "../wire/view_messages.ts";
+import {
+  hasViewMessageType,
+  isViewDatagram,
+  MAX_MEMBER_HOST_LENGTH,
+} from "../wire/view_messages.ts";
 import { choosePathHints, replyToProbe } from "./datagram_paths.ts";
 import { DeathNotices } from "./death_notices.ts";
 import type { GroupTraffic } from "./group_traffic.ts";
@@ -167,6 +171,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #routes!: MemberRoutes;
   /** The source of the datagram that is being handled. */
   #datagramSource!: Deno.NetAddr;
+  /** Whether any of the contacts is outside the view. */
+  #hasAbsentContacts = true;
+  /** Whether the latest datagram was a heartbeat. */
+  #isHeartbeat = false;
   #replacementTask: Promise<void> | undefined;
   readonly #closeController = new AbortController();
   #closePromise: Promise<void> | undefined;
@@ -296,11 +304,18 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   // --- DatagramHandler
 
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
+    this.#isHeartbeat = false;
     // A datagram can arrive even before `open` has stored the socket.
     if (this.#group === null || replyToProbe(this.#socket, bytes, from)) return;
     if (this.#options.receiveLegacy?.(bytes)) return;
     this.#datagramSource = from;
     this.#network.receive(bytes, this.#group, performance.now());
+    this.#isHeartbeat = isViewDatagram(bytes) && hasViewMessageType(bytes, "alive");
+  }
+
+  /** Most datagrams of an idle group are heartbeats, whose effects can wait for the next timer. */
+  needsTurn(): boolean {
+    return !this.#isHeartbeat;
   }
 
   endTurn(): void {
@@ -311,6 +326,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (group.hasLeft) this.#leaveCompletion.resolve();
     this.#handleViewChange(group);
     this.#watchProspectiveMembers(group);
+    this.#udpMonitor?.setActive(group.isWaiting || this.#hasAbsentContacts);
     this.#options.onTurn?.(group);
     this.#scheduleTurn(group.deadline);
   }
@@ -458,6 +474,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #applyList(list: GroupList): void {
     this.#existence.recordList(list);
     this.#contacts = list.contacts.filter(({ name }) => name !== this.#options.name);
+    this.#findAbsentContacts();
     const proofs = this.act((group) => applyGroupList(group, list, performance.now()));
     this.#deathNotices.sendProofs(proofs, this.#contacts);
   }
@@ -510,7 +527,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #sendViewMessage(to: Member, message: ViewMessage): void {
     this.#network.sendViewMessage(to, message);
     const copy = this.#routes.extraCopy(message, to, this.#view);
-    if (copy !== null) this.#sender.send(copy.address, encodeViewMessage(copy.message));
+    if (copy === null) return;
+    for (const datagram of this.#network.encodeViewMessage(to, copy.message)) {
+      this.#sender.send(copy.address, datagram);
+    }
   }
 
   /** Reports a new view to the manager, and opens liveness connections to its members. */
@@ -518,9 +538,15 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (view === this.#view) return;
     this.#existence.recordView(view);
     this.#view = view;
+    this.#findAbsentContacts();
     this.#registration?.reportView(view);
     if (view === null) return this.#liveness.unwatch();
     this.#liveness.watch(view.group, self, view.members.map((member) => this.#withRoute(member)));
+  }
+
+  #findAbsentContacts(): void {
+    const names = new Set(this.#view?.members.map(({ name }) => name));
+    this.#hasAbsentContacts = this.#contacts.some(({ name }) => !names.has(name));
   }
 
   #watchProspectiveMembers({ prospectiveMembers }: NamedGroup): void {

@@ -6,9 +6,9 @@
  * makes up for a lost one.
  *
  * Counting acknowledgements per message instead would cost a datagram per message and receiver, and
- * three one-way delays when an earlier concurrent message waits for its own. Acknowledging only to
- * the sender would be cheaper with many silent members, but couldn't tell third parties that a
- * message is stable.
+ * three one-way delays when an earlier concurrent message waits for its own.
+ *
+ * In a large group, most entries come from the senders' announcements instead (`ack_relay.ts`).
  */
 
 import { assert } from "../../base/assert.ts";
@@ -32,6 +32,11 @@ export class AckMatrix {
    */
   readonly #pendingSeq: Float64Array;
   readonly #pendingClock: Float64Array;
+  /** For each process, the highest acknowledgement from a third process. */
+  readonly #highestSeqs: Uint32Array;
+  /** For each process, the last segment that it has announced as stable, and as safe. */
+  readonly #announcedStableSeqs: Uint32Array;
+  readonly #announcedSafeSeqs: Uint32Array;
   readonly #scratchColumn: Uint32Array;
 
   constructor(self: ProcessId, groupSize: number) {
@@ -42,6 +47,9 @@ export class AckMatrix {
     this.#completeTimes[self] = Infinity;
     this.#pendingSeq = new Float64Array(groupSize);
     this.#pendingClock = new Float64Array(groupSize);
+    this.#highestSeqs = new Uint32Array(groupSize);
+    this.#announcedStableSeqs = new Uint32Array(groupSize);
+    this.#announcedSafeSeqs = new Uint32Array(groupSize);
     this.#scratchColumn = new Uint32Array(groupSize);
   }
 
@@ -77,15 +85,40 @@ export class AckMatrix {
     for (let p = 0; p < row.length; p++) {
       if (acks[p]! <= row[p]!) continue;
       row[p] = acks[p]!;
+      if (p !== from && acks[p]! > this.#highestSeqs[p]!) this.#highestSeqs[p] = acks[p]!;
       isNew = true;
     }
+    this.#mergeClock(from, sentSeq, clock);
+    return isNew;
+  }
+
+  /** Merges p's announcement that all members have one of its segments, and that another is safe. */
+  mergeStability(p: ProcessId, stableSeq: number, safeSeq: number): void {
+    assert(stableSeq <= this.ownRow[p]!, "this process has every stable segment");
+    if (stableSeq > this.#announcedStableSeqs[p]!) this.#announcedStableSeqs[p] = stableSeq;
+    if (safeSeq > this.#announcedSafeSeqs[p]!) this.#announcedSafeSeqs[p] = safeSeq;
+  }
+
+  /**
+   * Merges an announcement that each member q stamps its segments after `seqs[q]` above `time`. The
+   * announcer's own clock may be lower. But it has received the others' segments up to `time`, so it
+   * stamps its later ones above all of those.
+   */
+  mergeCompleteTime(seqs: Uint32Array, time: number): void {
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (time <= this.#completeTimes[q]!) continue;
+      this.#mergeClock(q, seqs[q]!, time);
+      this.applyPendingClock(q);
+    }
+  }
+
+  #mergeClock(from: ProcessId, sentSeq: number, clock: number): void {
     if (sentSeq >= this.#pendingSeq[from]! && clock > this.#pendingClock[from]!) {
       this.#pendingSeq[from] = sentSeq;
       this.#pendingClock[from] = clock;
     } else if (sentSeq <= this.ownRow[from]! && clock > this.#completeTimes[from]!) {
       this.#completeTimes[from] = clock;
     }
-    return isNew;
   }
 
   /**
@@ -101,7 +134,7 @@ export class AckMatrix {
 
   /** Whether q is known to have segment `seq` of p. */
   has(q: ProcessId, p: ProcessId, seq: number): boolean {
-    return q === p || this.#rows[q]![p]! >= seq;
+    return q === p || this.#rows[q]![p]! >= seq || this.#announcedStableSeqs[p]! >= seq;
   }
 
   /**
@@ -113,7 +146,8 @@ export class AckMatrix {
     for (let q = 0; q < this.#groupSize; q++) {
       if (q !== p && this.#rows[q]![p]! < lowestSeq) lowestSeq = this.#rows[q]![p]!;
     }
-    return lowestSeq === Infinity ? this.#rows[p]![p]! : lowestSeq;
+    if (lowestSeq === Infinity) return this.#rows[p]![p]!;
+    return Math.max(lowestSeq, this.#announcedStableSeqs[p]!);
   }
 
   /**
@@ -123,12 +157,13 @@ export class AckMatrix {
   lastSafeSeq(p: ProcessId): number {
     const column = this.#scratchColumn;
     for (let q = 0; q < column.length; q++) column[q] = this.#rows[q]![p]!;
-    return column.sort()[this.#groupSize === 2 ? 0 : Math.floor(this.#groupSize / 2)]!;
+    const safeSeq = column.sort()[this.#groupSize === 2 ? 0 : Math.floor(this.#groupSize / 2)]!;
+    return Math.max(safeSeq, this.#announcedSafeSeqs[p]!);
   }
 
   /** Returns the last segment of p that any member is known to have. */
   highestKnownSeq(p: ProcessId): number {
-    return this.#rows.reduce((highest, row) => Math.max(highest, row[p]!), 0);
+    return Math.max(this.#highestSeqs[p]!, this.ownRow[p]!, this.#rows[p]![p]!);
   }
 
   /** Returns the last segment of p that q has acknowledged. */

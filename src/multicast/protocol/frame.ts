@@ -35,6 +35,13 @@ export const FrameFlag = {
    * segment shows that one is lost.
    */
   usesTcp: 4,
+  /**
+   * In a hello: the sender offers to relay acknowledgements. In a data frame: the group does so, and
+   * the frame has the sender's announcement; see `ack_relay.ts`.
+   */
+  relayed: 8,
+  /** In a hello with `relayed`: all members are ready, and have made the offer. */
+  allReady: 16,
 } as const;
 
 /**
@@ -171,6 +178,15 @@ export class Frame {
    * parity: the stripe that the parity datagram protects.
    */
   stripe = 0;
+  /** data, if relayed: the sender's last segment that all members have. */
+  stableSeq = 0;
+  /** data, if relayed: the sender's last segment that some member of every quorum has. */
+  safeSeq = 0;
+  /**
+   * data, if relayed: the lowest clock that the sender has heard. `acks` covers every segment with a
+   * timestamp up to this one.
+   */
+  completeTime = 0;
 
   /** best-effort: the sender's message number, from 1. */
   bestEffortSeq = 0;

@@ -7,6 +7,12 @@
  * flag from all others may multicast, because every link has worked in both directions. Duplicate
  * or late hellos are harmless, and a data frame from a process that completed the handshake earlier
  * counts as its hello.
+ *
+ * In a large group, the handshake is relayed too. Each process tells only the first member that it
+ * is ready, and the first member announces when all are. These hellos also offer to relay the
+ * acknowledgements. Earlier releases ignore them and send ordinary hellos, upon which every process
+ * starts over with the ordinary handshake. The first member then never gets all offers, so the
+ * processes can't disagree about the outcome.
  */
 
 import { Backoff } from "../../base/backoff.ts";
@@ -20,6 +26,18 @@ const FIRST_RETRY_MS = 20;
 /** Bounds how long a process that starts late has to wait. */
 const MAX_RETRY_MS = 250;
 
+/** The member that collects the offers of a large group. */
+export const FIRST_MEMBER: ProcessId = 0;
+
+/**
+ * - `direct`: each process talks to every other.
+ * - `relayed`: the processes must only be running, since an earlier view has shown that they reach
+ *   each other.
+ * - `relayed-after-hellos`: a process is ready once it has a hello from every other.
+ * - `skipped`: all processes are known to be running.
+ */
+export type HandshakeMode = "direct" | "relayed" | "relayed-after-hellos" | "skipped";
+
 export class Handshake {
   readonly #self: ProcessId;
   readonly #outbox: FrameOutbox;
@@ -31,18 +49,24 @@ export class Handshake {
   readonly #isPeerReady: boolean[];
   #isReady = false;
   #isComplete = false;
+  #isRelayed: boolean;
   readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
   #retryAt = -Infinity;
 
-  /** @param isComplete Skips the handshake, because all processes are known to be running. */
-  constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox, isComplete = false) {
+  constructor(
+    self: ProcessId,
+    groupSize: number,
+    outbox: FrameOutbox,
+    mode: HandshakeMode = "direct",
+  ) {
     this.#self = self;
     this.#outbox = outbox;
     this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.hello;
     this.#frame.from = self;
-    this.#hasHelloFrom = new Array(groupSize).fill(isComplete);
-    this.#isPeerReady = new Array(groupSize).fill(isComplete);
+    this.#isRelayed = mode === "relayed" || mode === "relayed-after-hellos";
+    this.#hasHelloFrom = new Array(groupSize).fill(mode === "skipped" || mode === "relayed");
+    this.#isPeerReady = new Array(groupSize).fill(mode === "skipped");
     this.#hasHelloFrom[self] = this.#isPeerReady[self] = true;
     this.#updateProgress();
   }
@@ -50,6 +74,11 @@ export class Handshake {
   /** Whether every process is known to have received a hello from every other. */
   get isComplete(): boolean {
     return this.#isComplete;
+  }
+
+  /** Whether the group is large, and no member has turned out to need the ordinary handshake. */
+  get isRelayed(): boolean {
+    return this.#isRelayed;
   }
 
   /** When to call `tick` next. */
@@ -63,26 +92,39 @@ export class Handshake {
    */
   get awaitedProcesses(): ProcessId[] {
     const missingProcesses = indicesWhere(this.#hasHelloFrom, (hasHello) => !hasHello);
-    return missingProcesses.length > 0 ? missingProcesses : this.#unreadyProcesses();
+    if (missingProcesses.length > 0) return missingProcesses;
+    if (this.#isRelayed && this.#self !== FIRST_MEMBER && !this.#isComplete) return [FIRST_MEMBER];
+    return this.#unreadyProcesses();
   }
 
   /** Handles a hello. Returns the round-trip time if the hello is a reply, and otherwise -1. */
   receive(frame: Frame, now: Millis): Millis {
     const { from, flags, sentAt, echoedSentAt } = frame;
+    if (flags & FrameFlag.relayed) {
+      if (!this.#isRelayed) return -1; // The sender will get an ordinary hello, and start over.
+    } else if (this.#isRelayed && !this.#isComplete) this.#fallBack();
+    const wasReady = this.#isReady;
+    const wasComplete = this.#isComplete;
     this.#hasHelloFrom[from] = true;
     if (flags & FrameFlag.done) this.#isPeerReady[from] = true;
-    const wasReady = this.#isReady;
+    if (flags & FrameFlag.allReady) this.#markAllReady();
     this.#updateProgress();
     if (flags & FrameFlag.replyRequested) this.#sendHello(from, false, now, sentAt);
-    if (this.#isReady && !wasReady) this.#sendHelloToAll(now);
+    if (!this.#isRelayed) {
+      if (this.#isReady && !wasReady) this.#sendHelloToAll(now);
+    } else if (this.#self === FIRST_MEMBER) {
+      // The replies measure the paths of the member that coordinates the next view change.
+      if (this.#isComplete && !wasComplete) this.pingAll(now);
+    } else if (this.#isReady && !wasReady) this.#sendHelloToAwaited(now);
     return echoedSentAt >= 0 && echoedSentAt <= now ? now - echoedSentAt : -1;
   }
 
   /** Records a data frame, which shows that its sender has finished the handshake. */
-  receiveData(from: ProcessId): void {
+  receiveData({ from, flags }: Frame): void {
     if (this.#isComplete) return;
     if (!this.#isPeerReady[from]) TRANSPORT_COVERAGE.dataAsHello.hit();
-    this.#hasHelloFrom[from] = this.#isPeerReady[from] = true;
+    if (!this.#isRelayed) this.#hasHelloFrom[from] = this.#isPeerReady[from] = true;
+    else if (flags & FrameFlag.relayed) this.#markAllReady();
     this.#updateProgress();
   }
 
@@ -90,7 +132,11 @@ export class Handshake {
   tick(now: Millis): void {
     if (this.#isComplete || now < this.#retryAt) return;
     if (this.#backoff.delayMs > FIRST_RETRY_MS) TRANSPORT_COVERAGE.helloRepeated.hit();
-    this.#sendHelloToAwaited(now);
+    // The others report to the first member without being asked.
+    const isFirstWait = this.#isRelayed && this.#self === FIRST_MEMBER && this.#isReady &&
+      this.#retryAt === -Infinity;
+    if (isFirstWait) this.#retryAt = now + MAX_RETRY_MS;
+    else this.#sendHelloToAwaited(now);
   }
 
   /** Sends q a hello to measure the round-trip time. */
@@ -118,7 +164,22 @@ export class Handshake {
    */
   #sendHelloToAwaited(now: Millis): void {
     for (const q of this.awaitedProcesses) this.#sendHello(q, true, now, -1);
-    this.#retryAt = now + this.#backoff.next();
+    // A large group often needs longer than the first retries, which would only add to its load.
+    this.#retryAt = now + (this.#isRelayed ? MAX_RETRY_MS : this.#backoff.next());
+  }
+
+  #markAllReady(): void {
+    this.#hasHelloFrom.fill(true);
+    this.#isPeerReady.fill(true);
+  }
+
+  /** Starts over with the ordinary handshake. */
+  #fallBack(): void {
+    this.#isRelayed = this.#isReady = false;
+    this.#hasHelloFrom.fill(false);
+    this.#isPeerReady.fill(false);
+    this.#hasHelloFrom[this.#self] = this.#isPeerReady[this.#self] = true;
+    this.#retryAt = -Infinity;
   }
 
   #unreadyProcesses(): ProcessId[] {
@@ -129,6 +190,9 @@ export class Handshake {
     if (to === this.#self) return;
     this.#frame.flags = (this.#isReady ? FrameFlag.done : 0) |
       (replyRequested ? FrameFlag.replyRequested : 0);
+    if (this.#isRelayed) {
+      this.#frame.flags |= FrameFlag.relayed | (this.#isComplete ? FrameFlag.allReady : 0);
+    }
     this.#frame.sentAt = now;
     this.#frame.echoedSentAt = echoedSentAt;
     this.#outbox.send(to, this.#frame);

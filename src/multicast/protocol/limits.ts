@@ -5,7 +5,10 @@
  * the behaviour at each limit is tested.
  */
 
-import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "./frame.ts";
+import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT, POSITION_BYTES } from "./frame.ts";
+
+/** Two sequence numbers in msgpack. */
+const MAX_GAP_BYTES = 10;
 
 /** The buffer limits of a process. Limits that count segments or messages are powers of two. */
 export interface GroupLimits {
@@ -30,6 +33,11 @@ export interface GroupLimits {
    * as duplicates. At least 8.
    */
   readonly dedupWindow: number;
+  /**
+   * In a group of up to this many members, each member talks to every other. A larger group relays
+   * its acknowledgements and its handshake, which saves most datagrams but takes one more hop.
+   */
+  readonly smallGroupSize: number;
 }
 
 export const GROUP_LIMITS: GroupLimits = Object.freeze({
@@ -40,6 +48,7 @@ export const GROUP_LIMITS: GroupLimits = Object.freeze({
   gapLimit: MAX_GAPS_PER_FRAME,
   positionLimit: MAX_POSITIONS_PER_SEGMENT,
   dedupWindow: 65_536,
+  smallGroupSize: 12,
 });
 
 /**
@@ -49,6 +58,20 @@ export const GROUP_LIMITS: GroupLimits = Object.freeze({
 export const LOCAL_LIMITS: Partial<GroupLimits> = Object.freeze({
   sharedBufferBytes: 1.25 * GROUP_LIMITS.sharedBufferBytes,
 });
+
+/**
+ * Lowers the limits so that a list of gaps or positions is no longer than a fragment. In a large
+ * group, the acknowledgements take up much of each datagram.
+ */
+export function fitToFragment(limits: GroupLimits, fragmentBytes: number): GroupLimits {
+  const fit = (limit: number, entryBytes: number) =>
+    Math.max(1, Math.min(limit, Math.floor(fragmentBytes / entryBytes)));
+  return {
+    ...limits,
+    gapLimit: fit(limits.gapLimit, MAX_GAP_BYTES),
+    positionLimit: fit(limits.positionLimit, POSITION_BYTES),
+  };
+}
 
 /** The properties of the network between the processes. */
 export interface NetworkPathOptions {

@@ -46,6 +46,7 @@ import {
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
 import { recordSendOutcomes } from "./planned_sends.ts";
+import { isReleased } from "./released_processes.ts";
 import { preferredSequencer } from "./sequencer_knob.ts";
 import { createMember, SharedDatagramBuffers } from "./simulated_channels.ts";
 import {
@@ -301,6 +302,7 @@ export class OrderSimulation extends Simulation {
       size: options.processes,
       failureTimeoutMs: failureTimeoutMs ?? Infinity,
       limits: pickLimitOverrides(options),
+      isReleased: isReleased(options, number),
       datagrams: this.#datagrams,
       random: randomStream(options, STREAMS.workload, number),
       time: this.time,

@@ -50,6 +50,7 @@ import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "../protocol/frame
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
 import { FAULT_TARGETS } from "./fault_targets.ts";
+import { RELEASED_KNOB } from "./released_processes.ts";
 import { SEQUENCER_KNOB } from "./sequencer_knob.ts";
 import { CONNECTIONS_KNOB } from "./simulated_connection.ts";
 import type { MakeGroup } from "./simulated_process.ts";
@@ -78,6 +79,7 @@ const LOAD_KNOBS = {
       "until their last message)",
   ),
   sequencer: SEQUENCER_KNOB,
+  releasedRate: RELEASED_KNOB,
   payloadBytes: PAYLOAD_KNOB,
   maxDatagramBytes: setting(
     "--datagram",
@@ -123,7 +125,7 @@ const LIMIT_KNOBS = {
     "With --order none: how many messages from each sender are remembered to detect duplicates, " +
       "a power of two (default: the protocol's own limit)",
   ),
-} satisfies KnobsFor<GroupLimits>;
+} satisfies KnobsFor<Omit<GroupLimits, "smallGroupSize">>;
 
 /** The knobs for the group, its load and the protocol's limits. */
 export const ORDER_LOAD_KNOBS = { ...LOAD_KNOBS, ...LIMIT_KNOBS };

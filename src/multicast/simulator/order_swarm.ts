@@ -37,7 +37,7 @@ import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { type LinkCapacity, STANDING_QUEUE_GROWTH } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { SEGMENT_BYTES } from "../../simulation/simulator/tcp_flow.ts";
-import type { GroupLimits } from "../protocol/limits.ts";
+import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { COST_SCENARIOS, SCENARIO_NAMES } from "./cost_scenarios.ts";
 import { FAULT_TARGETS, type FaultTarget } from "./fault_targets.ts";
 import {
@@ -45,6 +45,7 @@ import {
   LIVENESS_MS,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
+import { drawReleases } from "./released_processes.ts";
 import { drawFates } from "./simulated_connection.ts";
 
 /** The PRNG streams for drawing options; distinct from those that the run uses. */
@@ -54,6 +55,13 @@ const CAPACITY_STREAM = 7;
 const CONTENTION_STREAM = 10;
 const BACKLOG_STREAM = 12;
 const STANDING_QUEUE_STREAM = 13;
+const LARGE_GROUP_STREAM = 14;
+
+/**
+ * Among the runs that aren't cost scenarios, the share whose group is large, or becomes large or
+ * small as its members come and go.
+ */
+const LARGE_GROUP_SHARE = 0.06;
 
 /**
  * The share of each kind of trivial run: with a single process, without messages, or with a perfect
@@ -92,7 +100,22 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
     const scenario = COST_SCENARIOS[SCENARIO_NAMES[random.below(SCENARIO_NAMES.length)]!];
     return { seed, order, ...scenario, ...FIXED_MEMBERSHIP };
   }
-  const processes = drawProcessCount(random);
+  const largeRandom = new Random([seed, LARGE_GROUP_STREAM]);
+  if (!largeRandom.chance(LARGE_GROUP_SHARE)) {
+    return drawGroupRun(seed, order, drawProcessCount(random), random);
+  }
+  const processes = GROUP_LIMITS.smallGroupSize + largeRandom.below(4);
+  const run = drawGroupRun(seed, order, processes, random);
+  const joins = run.failureTimeoutMs === null ? 0 : largeRandom.below(4);
+  return { ...run, processes, joins, ...drawReleases(largeRandom) };
+}
+
+function drawGroupRun(
+  seed: number,
+  order: Order,
+  processes: number,
+  random: Random,
+): OrderSimulationOptions {
   const load = drawLoad(random, processes);
   const limits = load.messages < 1000 && random.chance(0.5) ? drawLimits(random, load) : {};
   // In long runs, some links are cut until the protocol has almost timed out.

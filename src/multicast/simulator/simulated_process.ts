@@ -8,6 +8,7 @@ import type { PointFault } from "../../base/fault_plan.ts";
 import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { Journal } from "../../history/journal.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type BallotEvent, type BallotMessage, isBallotMessage } from "../history/ballot_log.ts";
@@ -17,7 +18,7 @@ import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { finishTurn, MAX_MULTICASTS_PER_TURN } from "../protocol/turn.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
-import type { ViewOptions } from "../protocol/views/view_options.ts";
+import { smallGroupSizeOf, type ViewOptions } from "../protocol/views/view_options.ts";
 import {
   type ViewSyncEvent,
   ViewSyncGroup,
@@ -27,6 +28,7 @@ import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
 import type { Connect } from "../wire/channel_connections.ts";
 import { GroupNetwork, type GroupReceiver } from "../wire/group_network.ts";
 import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
+import { RELEASED_LIMITS } from "./released_processes.ts";
 import { getSlot, type SharedDatagramBuffers, type Transmit } from "./simulated_channels.ts";
 
 /** The minimum fragment size. It applies even if datagrams then exceed their intended size. */
@@ -72,6 +74,8 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly failureTimeoutMs: Millis;
   readonly makeGroup?: MakeGroup | undefined;
   readonly limits: Partial<GroupLimits>;
+  /** Whether the process behaves like one of an earlier release. */
+  readonly isReleased: boolean;
   /** Draws the intervals between multicasts. */
   readonly random: Random;
   /** The virtual time, to whose trace hash the process adds each delivery. */
@@ -140,6 +144,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#network = new GroupNetwork({
       order,
       maxDatagramBytes,
+      maxMessageBytes: options.isReleased ? null : maxMessageBytes(options),
       send: (to, bytes) => transmit(getSlot(to), bytes, this.#isTargeted),
       connect: options.connect,
       readMtu: () => options.systemMtuBytes,
@@ -152,7 +157,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       order,
       sequencer: options.sequencer,
       fragmentBytes,
-      limits,
+      limits: options.isReleased ? { ...limits, ...RELEASED_LIMITS } : limits,
       failureTimeoutMs,
       usesFec: options.usesFec,
     }, this);
@@ -393,6 +398,12 @@ export class SimulatedProcess implements ViewSyncOutbox {
     if (event.type !== "view" || this.#options.failureTimeoutMs === Infinity) return;
     this.#journalState.recordView(event, event.blockedSince, this.#now);
   }
+}
+
+/** With tiny datagrams, even the member lists of a group just above the small size need parts. */
+function maxMessageBytes({ size, limits, maxDatagramBytes }: SimulatedProcessOptions): number {
+  const isLarge = size > smallGroupSizeOf({ limits });
+  return isLarge ? maxDatagramBytes : Math.max(maxDatagramBytes, SAFE_DATAGRAM_BYTES);
 }
 
 function makeRealGroup(...args: Parameters<MakeGroup>): ViewSyncGroup {

@@ -18,6 +18,7 @@ import {
   MAX_STRIPE_DATAGRAMS,
   SegmentKind,
 } from "../protocol/frame.ts";
+import { EXTENSION_RUN, ExtensionKind } from "./extensions.ts";
 import { decodeLossReport } from "./loss_report.ts";
 import { ParityDecoder } from "./parity.ts";
 import { PROBE_FIRST_BYTE } from "./probe_datagram.ts";
@@ -25,7 +26,8 @@ import { PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 /** Each segment takes at least four bytes. */
 const MAX_SEGMENTS_PER_DATAGRAM = 2 ** 14;
 
-const ALL_FLAGS = FrameFlag.replyRequested | FrameFlag.done | FrameFlag.usesTcp;
+const COMMON_FLAGS = FrameFlag.replyRequested | FrameFlag.done | FrameFlag.usesTcp;
+const ALL_FLAGS = COMMON_FLAGS | FrameFlag.relayed | FrameFlag.allReady;
 
 /** The result of {@linkcode DatagramReader.read}. */
 export type ReadResult = "frame" | "other run" | "malformed";
@@ -64,13 +66,19 @@ export class DatagramReader {
     const elementCount = reader.array();
     if (reader.uint(255) !== DATAGRAM_VERSION) return "malformed";
     frame.kind = reader.uint(255);
-    const runNumber = reader.uint(Number.MAX_SAFE_INTEGER);
+    let runNumber = reader.uint(Number.MAX_SAFE_INTEGER);
+    const isRelayedHello = frame.kind === ExtensionKind.relayedHello &&
+      runNumber === EXTENSION_RUN && elementCount === 8;
+    if (isRelayedHello) runNumber = reader.uint(Number.MAX_SAFE_INTEGER);
     if (!reader.isOk) return "malformed";
     if (runNumber !== this.#runNumber) return "other run";
     frame.from = reader.uint(this.#groupSize - 1);
     frame.flags = reader.uint(ALL_FLAGS);
     if (frame.from === this.#self) return "malformed";
-    if (frame.kind === FrameKind.data && elementCount === 11) this.#readData(frame, bytes);
+    if (isRelayedHello) this.#readRelayedHello(frame);
+    else if (frame.kind === FrameKind.data && elementCount === 14) this.#readRelayed(frame, bytes);
+    else if (frame.flags > COMMON_FLAGS) return "malformed";
+    else if (frame.kind === FrameKind.data && elementCount === 11) this.#readData(frame, bytes);
     else if (frame.kind === FrameKind.hello && elementCount === 7) this.#readHello(frame);
     else if (frame.kind === FrameKind.bestEffort && elementCount === 9) this.#readBestEffort(frame);
     else if (frame.kind === FrameKind.parity && elementCount === 10) this.#readParity(frame);
@@ -92,6 +100,22 @@ export class DatagramReader {
     const reader = this.#reader;
     frame.sentAt = reader.float();
     frame.echoedSentAt = reader.float();
+  }
+
+  #readRelayedHello(frame: Frame): void {
+    if (!(frame.flags & FrameFlag.relayed)) this.#reader.fail();
+    frame.kind = FrameKind.hello;
+    this.#readHello(frame);
+  }
+
+  /** Reads a data datagram that starts with an announcement. */
+  #readRelayed(frame: Frame, bytes: Uint8Array): void {
+    const reader = this.#reader;
+    if ((frame.flags & ~COMMON_FLAGS) !== FrameFlag.relayed) reader.fail();
+    frame.stableSeq = reader.uint(MAX_SEQ);
+    frame.safeSeq = reader.uint(MAX_SEQ);
+    frame.completeTime = reader.uint(MAX_LOGICAL_TIME);
+    this.#readData(frame, bytes);
   }
 
   #readBestEffort(frame: Frame): void {

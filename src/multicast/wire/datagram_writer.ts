@@ -8,7 +8,14 @@
 
 import { binaryHeaderBytes, MsgpackWriter, uintBytes } from "../../codec/msgpack_writer.ts";
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
-import { type Frame, FrameKind, SEGMENT_OVERHEAD_BYTES, SegmentKind } from "../protocol/frame.ts";
+import {
+  type Frame,
+  FrameFlag,
+  FrameKind,
+  SEGMENT_OVERHEAD_BYTES,
+  SegmentKind,
+} from "../protocol/frame.ts";
+import { EXTENSION_RUN, ExtensionKind } from "./extensions.ts";
 import type { JumboFrames } from "./jumbo_frames.ts";
 import { encodeLossReport } from "./loss_report.ts";
 import { ParityEncoder } from "./parity.ts";
@@ -89,9 +96,21 @@ export class DatagramWriter {
   }
 
   #writeHello(frame: Frame): void {
-    this.#writeHeader(frame, 7);
+    if (frame.flags & FrameFlag.relayed) this.#writeRelayedHelloHeader(frame);
+    else this.#writeHeader(frame, 7);
     writer.float(frame.sentAt);
     writer.float(frame.echoedSentAt);
+  }
+
+  #writeRelayedHelloHeader(frame: Frame): void {
+    writer.length = 0;
+    writer.array(8);
+    writer.uint(DATAGRAM_VERSION);
+    writer.uint(ExtensionKind.relayedHello);
+    writer.uint(EXTENSION_RUN);
+    writer.uint(this.#runNumber);
+    writer.uint(frame.from);
+    writer.uint(frame.flags);
   }
 
   #writeBestEffort(frame: Frame): void {
@@ -103,7 +122,13 @@ export class DatagramWriter {
   }
 
   #writeData(frame: Frame, transmit: (datagram: Uint8Array) => void, jumbo?: JumboFrames): void {
-    this.#writeHeader(frame, 11);
+    const isRelayed = (frame.flags & FrameFlag.relayed) !== 0;
+    this.#writeHeader(frame, isRelayed ? 14 : 11);
+    if (isRelayed) {
+      writer.uint(frame.stableSeq);
+      writer.uint(frame.safeSeq);
+      writer.uint(frame.completeTime);
+    }
     writer.uint(frame.clock);
     writer.uint(frame.lastSentSeq);
     writer.array(frame.acks.length);
@@ -135,7 +160,10 @@ export class DatagramWriter {
     const limitBytes = frame.stripe === 0
       ? maxBytes
       : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes - PARITY_OVERHEAD_BYTES;
-    const filledBytes = maxBytes - maxHeaderBytes(frame.acks.length) + SEGMENT_OVERHEAD_BYTES;
+    // The header of a large group is much shorter than its maximum, which leaves room for more.
+    const filledBytes = frame.flags & FrameFlag.relayed
+      ? Infinity
+      : maxBytes - maxHeaderBytes(frame.acks.length) + SEGMENT_OVERHEAD_BYTES;
     let sizeBytes = writer.length + LIST_HEADER_BYTES;
     let packedBytes = 0;
     let i = firstIndex;

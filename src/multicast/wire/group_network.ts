@@ -14,6 +14,7 @@ import { ChannelConnections, type Connect } from "./channel_connections.ts";
 import { DatagramReader } from "./datagram_reader.ts";
 import { DatagramWriter, maxHeaderBytes } from "./datagram_writer.ts";
 import { JumboFrames } from "./jumbo_frames.ts";
+import { isPartDatagram, MessageParts } from "./message_parts.ts";
 import { decodeProbe, encodeProbe } from "./probe_datagram.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "./view_messages.ts";
 
@@ -25,6 +26,11 @@ export interface GroupNetworkOptions {
    * @default {1232}
    */
   readonly maxDatagramBytes?: number;
+  /**
+   * A longer membership message is split into parts; `maxDatagramBytes` by default. With null, parts
+   * are neither sent nor understood, as in earlier releases.
+   */
+  readonly maxMessageBytes?: number | null;
   /**
    * Sends a datagram. Its bytes are reused after the call. `isBroadcast` says that the same bytes go
    * to the other members too.
@@ -67,6 +73,9 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   readonly #options: GroupNetworkOptions;
   readonly #maxDatagramBytes: number;
   readonly #viewCodec: ViewCodec;
+  readonly #parts: MessageParts | null;
+  /** When the latest datagram arrived. A member that sends long messages receives all the time. */
+  #receivedAt: Millis = 0;
   /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly Channel[] = [];
 
@@ -77,6 +86,8 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     this.#options = options;
     this.#maxDatagramBytes = options.maxDatagramBytes ?? SAFE_DATAGRAM_BYTES;
     this.#viewCodec = options.viewCodec ?? DEFAULT_VIEW_CODEC;
+    const { maxMessageBytes = this.#maxDatagramBytes } = options;
+    this.#parts = maxMessageBytes === null ? null : new MessageParts(maxMessageBytes);
   }
 
   /** Returns the maximum fragment size in a view with `memberCount` members. */
@@ -85,8 +96,11 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
 
   /** Passes a datagram to `group`. Datagrams of other groups and unknown channels are ignored. */
   receive(bytes: Uint8Array, group: GroupReceiver, now: Millis): void {
+    this.#receivedAt = now;
     const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, group, now)
+      : isPartDatagram(bytes)
+      ? this.#receivePart(bytes, group, now)
       : this.#receiveFrame(bytes, group, now);
     if (!isValid) this.malformed++;
   }
@@ -157,17 +171,37 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
-    this.#options.send(to, this.#viewCodec.encode(message));
+    for (const datagram of this.encodeViewMessage(to, message)) this.#options.send(to, datagram);
   }
 
-  #receiveMessage(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
+  /** Returns the datagrams that carry a message to this receiver. */
+  encodeViewMessage(to: Member, message: ViewMessage): Uint8Array[] {
+    const bytes = this.#viewCodec.encode(message);
+    return this.#parts?.split(bytes, to, this.#receivedAt) ?? [bytes];
+  }
+
+  #receivePart(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
+    const result = this.#parts?.receive(bytes) ?? null;
+    if (result === null || result === "malformed") return result === null;
+    return isViewDatagram(result.bytes) &&
+      this.#receiveMessage(result.bytes, group, now, result.confirmation);
+  }
+
+  #receiveMessage(
+    bytes: Uint8Array,
+    group: GroupReceiver,
+    now: Millis,
+    confirmation: Uint8Array | null = null,
+  ): boolean {
     let message: ViewMessage;
     try {
       message = this.#viewCodec.decode(bytes);
     } catch {
       return false;
     }
-    return !this.#accepts(message.from, message) || group.receive(message, now);
+    if (!this.#accepts(message.from, message)) return true;
+    if (confirmation !== null) this.#options.send(message.from, confirmation);
+    return group.receive(message, now);
   }
 
   #receiveFrame(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {

@@ -132,14 +132,15 @@ Deno.test("hellos are repeated with backoff, and only to processes that aren't r
 Deno.test("data counts as a hello of a process that is ready", () => {
   const cluster = new HandshakeNetwork(3);
   const [a] = cluster.processes as [Handshake];
-  a.receiveData(1);
+  const dataFrom = (from: ProcessId) => Object.assign(new Frame(3), { from });
+  a.receiveData(dataFrom(1));
   assert.deepEqual(a.awaitedProcesses, [2]);
   assert.equal(a.isComplete, false);
-  a.receiveData(2);
+  a.receiveData(dataFrom(2));
   assert.ok(a.isComplete);
   a.tick(0);
   assert.deepEqual(cluster.take(), []);
-  a.receiveData(2);
+  a.receiveData(dataFrom(2));
   assert.ok(a.isComplete);
 });
 

@@ -68,6 +68,19 @@ Deno.test("groups and loads of all sizes are drawn", () => {
   assert.ok(RUNS.some(({ payloadBytes, maxDatagramBytes }) => payloadBytes > maxDatagramBytes * 3));
 });
 
+Deno.test("large groups are drawn, with mixed releases, and crossing the limit under faults", () => {
+  const limit = GROUP_LIMITS.smallGroupSize;
+  const kinds = {
+    large: (run) => run.processes > limit,
+    growing: (run) => run.processes <= limit && run.processes + run.joins > limit,
+    shrinking: (run) => run.processes > limit && run.processes - run.faults.crashes <= limit,
+    mixed: (run) => run.processes > limit && run.releasedRate > 0,
+  };
+  for (const [kind, isOfKind] of Object.entries(kinds)) {
+    assert.ok(RUNS.some((run) => isOfKind(run) && run.faults.lossRate > 0), kind);
+  }
+});
+
 Deno.test("only a few runs in a thousand are trivial", () => {
   const isEmpty = ({ processes, messages }: OrderSimulationOptions) =>
     processes === 1 || messages === 0;
@@ -76,7 +89,8 @@ Deno.test("only a few runs in a thousand are trivial", () => {
 });
 
 Deno.test("each protocol limit is small in some runs, and each aim is used", () => {
-  for (const limit of Object.keys(GROUP_LIMITS)) {
+  const { smallGroupSize: _, ...bufferLimits } = GROUP_LIMITS;
+  for (const limit of Object.keys(bufferLimits)) {
     assert.ok(RUNS.some((run) => limit in run), limit);
   }
   for (const aim of FAULT_TARGETS) {

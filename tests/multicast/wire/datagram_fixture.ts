@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import type { ProcessId } from "../../../src/base/process.ts";
 import {
   Frame,
+  FrameFlag,
   FrameKind,
   MAX_FRAGMENTS,
   MAX_GAPS_PER_FRAME,
@@ -70,6 +71,17 @@ export function dataFrame(fields: DataFields = {}): Frame {
   return frame;
 }
 
+/** A data frame with an announcement. */
+export function relayedFrame(
+  stableSeq: number,
+  safeSeq: number,
+  completeTime: number,
+  fields: DataFields = {},
+): Frame {
+  const frame = dataFrame({ ...fields, flags: FrameFlag.relayed });
+  return Object.assign(frame, { stableSeq, safeSeq, completeTime });
+}
+
 /** A hello frame. */
 export function helloFrame(
   sentAt: number,
@@ -108,7 +120,10 @@ export function datagramsOf(frame: Frame, maxDatagramBytes = 1400, run = RUN): U
 
 /** The array that a frame of one datagram is, as docs/wire/multicast.md describes it. */
 export function documentedArray(frame: Frame, run = RUN): Value[] {
-  const head = [1, frame.kind, run, frame.from, frame.flags];
+  const isRelayed = (frame.flags & FrameFlag.relayed) !== 0;
+  const head = isRelayed && frame.kind === FrameKind.hello
+    ? [1, 10, 0, run, frame.from, frame.flags]
+    : [1, frame.kind, run, frame.from, frame.flags];
   if (frame.kind === FrameKind.hello) {
     return [...head, new Float(frame.sentAt), new Float(frame.echoedSentAt)];
   }
@@ -126,6 +141,7 @@ export function documentedArray(frame: Frame, run = RUN): Value[] {
     i,
   ) => [time, frame.kinds[i]!, frame.payloads[i]!]);
   const { clock, lastSentSeq, acks, gaps, firstSeq } = frame;
+  if (isRelayed) head.push(frame.stableSeq, frame.safeSeq, frame.completeTime);
   return [...head, clock, lastSentSeq, [...acks], [...gaps], firstSeq, segments];
 }
 
@@ -166,7 +182,10 @@ export function assertInRange(
 ): void {
   assertInteger(frame.from, 0, size - 1);
   assert.notEqual(frame.from, self);
-  assertInteger(frame.flags, 0, 7);
+  if (frame.flags & FrameFlag.relayed) {
+    assertInteger(frame.flags, 8, frame.kind === FrameKind.hello ? 31 : 15);
+    assert.ok(frame.kind === FrameKind.hello || frame.kind === FrameKind.data);
+  } else assertInteger(frame.flags, 0, 7);
   assert.ok([0, 1, 2, FrameKind.parity].includes(frame.kind));
   if (frame.kind === FrameKind.hello) {
     assert.ok(Number.isFinite(frame.sentAt) && Number.isFinite(frame.echoedSentAt));

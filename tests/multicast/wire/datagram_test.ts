@@ -26,6 +26,7 @@ import {
   fieldsOf,
   helloFrame,
   read,
+  relayedFrame,
   RUN,
   type Segment,
   stopPayload,
@@ -38,8 +39,11 @@ const ORDERED = { highestKind: SegmentKind.order };
 const FRAMES: Record<string, Frame> = {
   "a first hello": helloFrame(1000.5, -1, 1),
   "an answer to a hello": helloFrame(1021.25, 1000.5, 2, 2),
+  "a relayed hello": helloFrame(1000.5, -1, 8 | 2 | 1),
+  "a relayed hello which says that all are ready": helloFrame(1021.25, 1000.5, 8 | 16 | 2),
   "a bare acknowledgement": dataFrame({ clock: 12, sent: 7, acks: [1, 7, 3], firstSeq: 8 }),
   "a message": dataFrame({ clock: 2, segments: [[1, 0, text("hi")]], flags: 3 }),
+  "an announcement": relayedFrame(6, 7, 300, { clock: 301, sent: 7, firstSeq: 8 }),
   "a message in fragments, and the stop marker": dataFrame({
     clock: 12,
     acks: [4, 10, 0],

@@ -16,12 +16,20 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
+import { GROUP_LIMITS } from "../limits.ts";
 import { hasSameAddress, type Member } from "../views/view.ts";
+import { REPLY_TTL_MS } from "../views/join_client.ts";
 import type { AwaitedMembers, Contact } from "./named_group_events.ts";
 import type { NamedGroupOptions } from "./named_group_options.ts";
 
 /** If a group exists, one of its members replies to a join request within this time. */
 const REPLY_TIMEOUT_MS: Millis = 1000;
+
+/**
+ * The same for a long list of contacts, whose machines may be overloaded if all start at once. The
+ * process that has registered first doesn't wait longer, because the others ask it first.
+ */
+const LARGE_GROUP_REPLY_TIMEOUT_MS: Millis = 3000;
 
 /**
  * A group that replies to a joiner should admit the joiner within this time. After that, the user
@@ -109,6 +117,11 @@ export class Bootstrap {
     return this.#contacts;
   }
 
+  /** Whether there are more contacts than a small group has members. */
+  get isLarge(): boolean {
+    return this.#contacts.length > GROUP_LIMITS.smallGroupSize;
+  }
+
   /** Returns the contacts that aren't among `knownMembers`, with placeholder IDs. */
   otherContacts(knownMembers: readonly Member[]): Member[] {
     return this.#contacts.filter((contact) =>
@@ -151,8 +164,9 @@ export class Bootstrap {
     this.#groupMembers = members;
     this.#lastReplyAt = now;
     if (isReply) this.#replyTimes.set(from.name, now);
+    const names = new Set(members.map(({ name }) => name));
     for (const name of this.#replyTimes.keys()) {
-      if (!members.some((member) => member.name === name)) this.#replyTimes.delete(name);
+      if (!names.has(name)) this.#replyTimes.delete(name);
     }
   }
 
@@ -169,8 +183,9 @@ export class Bootstrap {
 
   /** Returns the members of an existing group that have replied recently. */
   respondingMembers(now: Millis): readonly Member[] {
+    const maxAgeMs = this.isLarge ? REPLY_TTL_MS : ADMISSION_TIMEOUT_MS; // They are asked less often.
     return this.#groupMembers.filter(({ name }) =>
-      now - (this.#replyTimes.get(name) ?? -Infinity) < ADMISSION_TIMEOUT_MS
+      now - (this.#replyTimes.get(name) ?? -Infinity) < maxAgeMs
     );
   }
 
@@ -239,7 +254,10 @@ export class Bootstrap {
     isFirstJoin: boolean,
     now: Millis,
   ): readonly Member[] | null {
-    if (now - this.#lastReplyAt < REPLY_TIMEOUT_MS) return null;
+    const replyTimeoutMs = isFirstJoin && this.isLarge && this.#contacts[0]!.name !== self.name
+      ? LARGE_GROUP_REPLY_TIMEOUT_MS
+      : REPLY_TIMEOUT_MS;
+    if (now - this.#lastReplyAt < replyTimeoutMs) return null;
     // A joiner may have been admitted to a group during the pause.
     const mayBeStale = joiners.length > 0 && now - this.#resumedAt < STALE_REQUESTS_MS;
     if (mayBeStale && this.#rules.awaitsAllContacts) return null;
@@ -250,7 +268,7 @@ export class Bootstrap {
       if (now - this.#unlistedAt < CONTACT_LIST_TTL_MS) return null;
     }
     const isAlone = isFirstJoin && this.#contacts.every(({ name }) => name === self.name);
-    if (!isAlone && now - this.#searchStartedAt < REPLY_TIMEOUT_MS) return null;
+    if (!isAlone && now - this.#searchStartedAt < replyTimeoutMs) return null;
     return joiners.some((other) => this.#hasPrecedence(other, self)) ? null : [self];
   }
 

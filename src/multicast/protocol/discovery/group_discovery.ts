@@ -8,7 +8,7 @@
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
-import type { Millis } from "../../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
 import { hasSameAddress, isSameMember, type Member, positionOf } from "../views/view.ts";
 import { isForwarded, type ViewMessage } from "../views/view_messages.ts";
 import type { ViewSyncEvent, ViewSyncGroup } from "../views/view_sync_group.ts";
@@ -70,6 +70,17 @@ export class GroupDiscovery {
       !this.#context.roster.unreachable.includes(member)
     );
     return first !== undefined && isSameMember(first, this.#group.self);
+  }
+
+  /** Whether a large chat is answering this joiner, which then needs no further contacts. */
+  isJoiningLargeChat(now: Millis): boolean {
+    return this.#isLargeChat && this.membership.attempt !== null &&
+      (this.membership.phase === "admitted" || this.#bootstrap.hasRecentReply(now));
+  }
+
+  /** A large chat needs no proofs of death: it continues with a majority, or starts again. */
+  get #isLargeChat(): boolean {
+    return !this.#options.preventsSplitBrain && this.#bootstrap.isLarge;
   }
 
   get contacts(): readonly Contact[] {
@@ -295,7 +306,7 @@ export class GroupDiscovery {
       return this.#rejectJoin(from, nameHolder, now);
     }
     const { prospective } = this.membership;
-    prospective.record(message, now);
+    if (!this.#isLargeChat) prospective.record(message, now);
     // This process's reply counts towards the admission only once it watches the joiner.
     const mayAdmit = !prospective.isAwaited(from.id) && !this.policy.isAboutToYield;
     const heard = responderIds.filter((id) => id !== group.self.id || mayAdmit);
@@ -363,7 +374,7 @@ export class GroupDiscovery {
   ): boolean {
     this.membership.forwardDecision(message);
     if (!this.policy.recordGroup(message, members, now)) return true;
-    this.membership.prospective.record(message, now);
+    if (!this.#isLargeChat) this.membership.prospective.record(message, now);
     const { group, view, from } = message;
     const { self } = this.#group;
     const { isAddressForwarded = false } = this.#options;
@@ -381,6 +392,12 @@ export class GroupDiscovery {
       const hasViewEnded = group === this.#groupWithoutSelf;
       if (view === 1 && isWatched && !hasViewEnded) this.#createGroup(group, members, now);
       return false;
+    }
+    if (members.length >= MAX_GROUP_SIZE && !members.some(({ name }) => name === self.name)) {
+      this.#context.notifier.warn(
+        `the ${this.#options.noun} is full: it has ${MAX_GROUP_SIZE} members, and admits ` +
+          `${self.name} only when one has left`,
+      );
     }
     // A member without a quorum lists only itself, even in the first view.
     if (view > 1 || members.length > 1) this.#groupWithoutSelf = group;

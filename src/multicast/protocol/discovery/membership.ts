@@ -309,6 +309,7 @@ export class Membership {
       isAddressForwarded,
       onTrace,
       mayContinue: (minority) => this.#rules.mayContinue(minority),
+      needsContactTimes: this.#options.preventsSplitBrain,
       ...pathHints,
     }, this.#groupOutbox);
   }

@@ -201,7 +201,13 @@ export class NamedGroup {
    * it.
    */
   get isSearching(): boolean {
+    if (this.#discovery.isJoiningLargeChat(this.#tickedAt)) return false;
     return this.members.length <= 1 || this.#roster.unreachable.length > 0;
+  }
+
+  /** Whether this process is waiting for its admission, or for a quorum. */
+  get isWaiting(): boolean {
+    return !this.hasLeft && (this.#membership.isNonMember || this.#roster.unreachable.length > 0);
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
@@ -226,9 +232,7 @@ export class NamedGroup {
 
   status(now: Millis): GroupStatus {
     const { view } = this.#group;
-    const isWaiting = !this.hasLeft &&
-      (this.#membership.isNonMember || this.#roster.unreachable.length > 0);
-    const { names = [], reason = null } = isWaiting ? this.#discovery.awaitedMembers(now) : {};
+    const { names = [], reason = null } = this.isWaiting ? this.#discovery.awaitedMembers(now) : {};
     return {
       state: this.#state,
       view: view && { group: view.group, number: view.number, members: view.members },

@@ -17,6 +17,9 @@ class LinkReport {
   /** The highest timestamp or clock value. */
   time: number;
   hello: "none" | "unready" | "ready" = "none";
+  /** The latest announcement of relayed acknowledgements. */
+  announcedSeq = 0;
+  announcedTime = 0;
 
   constructor(initialTime: number) {
     this.time = initialTime;
@@ -25,6 +28,8 @@ class LinkReport {
 
 export class FrameTracer {
   readonly #hasClock: boolean;
+  /** Whether deliveries wait for announcements. */
+  readonly #needsAnnouncements: boolean;
   readonly #streams: readonly StreamHistory[];
   readonly #ackMatrix: AckMatrix;
   readonly #emit: (step: TraceStep) => void;
@@ -32,12 +37,14 @@ export class FrameTracer {
   readonly #received: readonly LinkReport[];
 
   constructor(
-    { order, initialTime = 0 }: GroupOptions,
+    { order, initialTime = 0, hasViewChanges = false }: GroupOptions,
     streams: readonly StreamHistory[],
     ackMatrix: AckMatrix,
     emit: (step: TraceStep) => void,
   ) {
     this.#hasClock = ORDER_TRAITS[order].hasClock;
+    const { heldBy } = ORDER_TRAITS[order];
+    this.#needsAnnouncements = heldBy === "all" || (heldBy === "half" && hasViewChanges);
     this.#streams = streams;
     this.#ackMatrix = ackMatrix;
     this.#emit = emit;
@@ -61,6 +68,7 @@ export class FrameTracer {
     }
     const links = peer === null ? this.#sent.toSpliced(from, 1) : [this.#sent[peer]!];
     const newAcks = this.#takeNewAcks(frame, links);
+    this.#reportAnnouncement("send-announcement", peer, frame, links);
     const isReply = peer !== null && isEmpty(frame) && !isProbe(frame);
     if (newAcks !== null || isReply) {
       this.#emit({ type: "send-ack", peer, segments: newAcks ?? [], time: this.#timeOf(frame) });
@@ -93,6 +101,7 @@ export class FrameTracer {
       const isEarly = !this.#ackMatrix.isCompleteUpTo(peer, clock);
       this.#emit({ type: "receive-ack", peer, segments, time: this.#timeOf(frame), isEarly });
     }
+    this.#reportAnnouncement("receive-announcement", peer, frame, [this.#received[peer]!]);
     if (gaps.length > 0) this.#emit({ type: "receive-nack", peer, count: countMissing(gaps) });
     if (isProbe(frame)) this.#emit({ type: "receive-probe", peer });
   }
@@ -118,6 +127,25 @@ export class FrameTracer {
     if (link.hello === hello || link.hello === "ready") return;
     link.hello = hello;
     this.#emit({ type, peer, isReady });
+  }
+
+  /** Reports an announcement if it is of a later segment, or has the time that was missing. */
+  #reportAnnouncement(
+    type: "send-announcement" | "receive-announcement",
+    peer: ProcessId | null,
+    { flags, from, safeSeq, completeTime }: Frame,
+    links: readonly LinkReport[],
+  ): void {
+    if (!this.#needsAnnouncements || !(flags & FrameFlag.relayed) || safeSeq === 0) return;
+    const segment = this.#streams[from]!.at(safeSeq);
+    const isNew = ({ announcedSeq, announcedTime }: LinkReport) =>
+      announcedSeq < safeSeq || announcedTime < Math.min(completeTime, segment.time);
+    if (!links.some(isNew)) return;
+    for (const link of links) {
+      link.announcedSeq = Math.max(link.announcedSeq, safeSeq);
+      link.announcedTime = Math.max(link.announcedTime, completeTime);
+    }
+    this.#emit({ type, peer, segment, time: this.#hasClock ? completeTime : NaN });
   }
 
   /** Returns the newly acknowledged segments; null if neither they nor the clock are new. */

@@ -44,7 +44,8 @@ export interface TracedView {
 
 export type TraceStep =
   | { readonly type: "view"; readonly view: TracedView }
-  | { readonly type: "admitted" | "ready" | "freeze" }
+  | { readonly type: "admitted" | "freeze" }
+  | { readonly type: "ready"; readonly isRelayed: boolean }
   | { readonly type: "sequencer" | "send-probe" | "receive-probe"; readonly peer: ProcessId }
   | {
     readonly type: "send-hello" | "receive-hello";
@@ -79,6 +80,15 @@ export type TraceStep =
     readonly time: number;
     /** Whether the time doesn't count yet, because the ack has overtaken a message. */
     readonly isEarly: boolean;
+  }
+  | {
+    readonly type: "send-announcement" | "receive-announcement";
+    /** Null for all other members. */
+    readonly peer: ProcessId | null;
+    /** The sender's last segment that enough members have. */
+    readonly segment: TracedSegment;
+    /** The lowest clock that the sender has heard; NaN if the order has none. */
+    readonly time: number;
   }
   | {
     readonly type: "send-nack" | "receive-nack" | "early" | "drop" | "recover";

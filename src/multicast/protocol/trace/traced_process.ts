@@ -202,7 +202,7 @@ export class TracedProcess extends GroupProcess {
     }
     if (this.isReady && !this.#hasReportedReady) {
       this.#hasReportedReady = true;
-      this.#emit({ type: "ready" });
+      this.#emit({ type: "ready", isRelayed: this.isRelayed });
     }
   }
 

@@ -35,6 +35,12 @@ import type { OutgoingStream } from "./outgoing_stream.ts";
 const MIN_BACKLOG_MS: Millis = 20;
 
 /**
+ * With more senders, each has so small a share that TCP is no faster, and the connections cost an
+ * encrypted handshake for each pair.
+ */
+const MAX_SENDERS = 20;
+
+/**
  * A round lasts the longest round trip, but at least this long. Busy processes acknowledge in
  * bursts, and a rate that is measured over less time would inflate the window.
  */
@@ -108,6 +114,8 @@ export interface CarrierContext {
     | "switchToUdp"
   >;
   readonly receiverCount: number;
+  /** Returns the number of members that share the receivers, where that is known; 1 by default. */
+  senderCount?(): number;
   /** Returns the longest of the minimum round trips. */
   roundTripMs(): Millis;
   /** Returns the latest time at which any of the members that hold back the stream was heard. */
@@ -223,6 +231,7 @@ export class CarrierSelector {
 
   #tryTcp(now: Millis): void {
     const { stream, tcp } = this.#context;
+    if ((this.#context.senderCount?.() ?? 1) > MAX_SENDERS) return;
     const backlogMs = now - this.#backlogSince;
     // Connecting takes round trips of its own, so it doesn't wait for a whole round.
     if (!this.#hasConnected && backlogMs >= MIN_BACKLOG_MS) {

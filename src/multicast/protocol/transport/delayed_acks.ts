@@ -2,10 +2,10 @@
  * Delayed acknowledgements: when a receiver sends them, and when a sender requests an immediate
  * one.
  *
- * If deliveries depend on acknowledgements, each acknowledgement goes to all members. It is delayed
- * by only a small fraction of the slowest round trip, so that it can be batched or piggybacked on
- * data. Otherwise acknowledgements are delayed for longer, and go only to the senders that need
- * them to open their windows.
+ * If deliveries depend on acknowledgements, each acknowledgement goes to all members, or to the
+ * senders that relay it. It is delayed by only a small fraction of the slowest round trip, so that
+ * it can be batched or piggybacked on data. Otherwise acknowledgements are delayed for longer, and
+ * go only to the senders that need them to open their windows.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -50,6 +50,9 @@ export class AckTimer {
   #delayedCount = 0;
   #remeasureAtCount = DELAYS_BEFORE_REMEASURING;
 
+  /** Whether the senders relay the acknowledgements to the other members. */
+  isRelayed = false;
+
   constructor(maxAckDelayMs: Millis) {
     this.maxAckDelayMs = maxAckDelayMs;
   }
@@ -61,7 +64,7 @@ export class AckTimer {
 
   /** Whether the acknowledgement goes only to the senders of the new segments. */
   get isForSendersOnly(): boolean {
-    return this.maxAckDelayMs > 0 && this.#deadline !== -Infinity;
+    return (this.maxAckDelayMs > 0 || this.isRelayed) && this.#deadline !== -Infinity;
   }
 
   /**

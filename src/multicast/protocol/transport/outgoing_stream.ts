@@ -115,6 +115,7 @@ export class OutgoingStream {
   #queuedBytes = 0;
   #lastSentSeq = 0;
   #stableSeq = 0;
+  #stableTime = 0;
   #startedAt: Millis = Infinity;
   /** The last segment that was sent before the latest `switchToUdp`. */
   #rewoundFromSeq = 0;
@@ -197,6 +198,11 @@ export class OutgoingStream {
   /** The last segment that all members have received. */
   get stableSeq(): number {
     return this.#stableSeq;
+  }
+
+  /** The timestamp of segment `stableSeq`. */
+  get stableTime(): number {
+    return this.#stableTime;
   }
 
   get hasUnstable(): boolean {
@@ -460,6 +466,7 @@ export class OutgoingStream {
       // A segment that waits to be sent again may have arrived through TCP after all.
       if (this.#stableSeq === this.#lastSentSeq) this.#markNextSent(false);
       const bytes = this.#bytesOf(++this.#stableSeq);
+      this.#stableTime = this.#segments.timeAt(this.#stableSeq);
       this.#segments.drop(this.#stableSeq);
       this.#unstableBytes -= bytes;
       this.#stableBytes += bytes;

@@ -16,6 +16,8 @@
  * See Chang and Maxemchuk 1984 for negative acknowledgements, and Birman and Joseph 1987 for
  * stability.
  *
+ * In a large group, acknowledgements go to the senders alone, which relay them (`ack_relay.ts`).
+ *
  * A backlog of new segments may travel through TCP instead (`carrier_selector.ts`). Everything else
  * stays on UDP, and the sequence numbers and acknowledgements are the same.
  *
@@ -27,12 +29,14 @@
  */
 
 import { assert } from "../../../base/assert.ts";
+import { indicesWhere } from "../../../base/indices.ts";
 import type { PathState } from "../../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox, type TcpOutbox } from "../frame.ts";
 import { GROUP_LIMITS, type NetworkPathOptions } from "../limits.ts";
+import { AckRelay, type DeliveryCondition } from "./ack_relay.ts";
 import { CarrierSelector } from "./carrier_selector.ts";
 import type { LimitingFactor } from "./congestion_control.ts";
 import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
@@ -63,6 +67,18 @@ const HIGH_BACKOFF_TIMEOUTS = 4;
 /** A member limits the stream if it has acknowledged at most this fraction of what is in flight. */
 const LAGGING_FRACTION = 1 / 4;
 
+/**
+ * In a relayed group, the shortest retransmission timeout is this long for each member. A round trip
+ * to one member says little about the time that all need when they answer together.
+ */
+const MIN_TIMEOUT_MS_PER_MEMBER: Millis = 2;
+
+/**
+ * A member waits this long, plus two of its slowest round trips, before it probes for an
+ * announcement. It can't see which acknowledgement the sender is still waiting for.
+ */
+const ANNOUNCEMENT_TIMEOUT_MS: Millis = 200;
+
 /** One process's transport to all other members. */
 export class ReliableMulticast {
   readonly #self: ProcessId;
@@ -84,6 +100,8 @@ export class ReliableMulticast {
   readonly #links: readonly MemberLink[];
   readonly #retransmitter: Retransmitter;
   readonly #retainedSegments: RetainedSegments | null;
+  /** Null while acknowledgements aren't relayed. */
+  #relay: AckRelay | null = null;
 
   /** The arguments of the current `receive` or `tick` call, kept for the private methods. */
   #handler: SegmentHandler = NULL_HANDLER;
@@ -134,6 +152,7 @@ export class ReliableMulticast {
       tcp,
       stream: this.#outgoing,
       receiverCount: groupSize - 1,
+      senderCount: () => this.#relay?.senderCount ?? 1,
       roundTripMs: () => this.roundTripMs,
       slowestHeardAt: () => this.#slowestHeardAt(),
       onTcpRound: (factor) => this.#endTcpRound(factor),
@@ -166,6 +185,31 @@ export class ReliableMulticast {
         new IncomingStream(limits, roundTrip, consumer, duplicatesRepairs),
       );
     });
+  }
+
+  /** Switches to relayed acknowledgements, which all members must support. */
+  startRelay(condition: DeliveryCondition): void {
+    this.#relay = new AckRelay(this.#self, this.#groupSize, this.#ackMatrix, condition);
+    this.#ackTimer.isRelayed = true;
+    for (const { roundTrip } of this.#links) {
+      roundTrip.minTimeoutMs = MIN_TIMEOUT_MS_PER_MEMBER * this.#groupSize;
+    }
+  }
+
+  get isRelayed(): boolean {
+    return this.#relay !== null;
+  }
+
+  /** Appends to `awaited` the processes that the relay is waiting for; see `AckRelay.awaits`. */
+  collectAwaitedByRelay(awaited: ProcessId[]): void {
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (q !== this.#self && this.#relay!.awaits(q)) awaited.push(q);
+    }
+  }
+
+  /** The processes that have left a segment or a probe without an answer for a timeout. */
+  get overdueProcesses(): ProcessId[] {
+    return indicesWhere(this.#links, (link) => link.timeoutCount > 0 || link.probeCount > 0);
   }
 
   /** Whether the send window has room. If not, new segments wait in the queue. */
@@ -299,9 +343,12 @@ export class ReliableMulticast {
 
   /**
    * Acknowledges any new segments to all members, and discards the stable ones. Call it
-   * periodically.
+   * periodically. In a relayed group, a sender's last segments are retained until it sends again.
    */
   collectGarbage(): void {
+    if (this.#relay !== null) {
+      return this.#retainedSegments?.discardUpTo(this.#self, this.#outgoing.stableSeq);
+    }
     if (this.#hasNewAcks) this.acknowledge();
     for (let p = 0; p < this.#groupSize; p++) {
       this.#retainedSegments?.discardUpTo(p, this.#ackMatrix.lastStableSeq(p));
@@ -316,11 +363,16 @@ export class ReliableMulticast {
 
   /**
    * Handles a data frame. Returns false, and changes nothing, if the frame acknowledges a segment
-   * that was never sent. Such a frame can't come from a member of this run.
+   * that was never sent, or calls a missing one stable. Such a frame can't come from a member of
+   * this run.
    */
   receive(frame: Frame, now: Millis, handler: SegmentHandler): boolean {
     const q = frame.from;
     if (frame.acks[this.#self]! > this.#outgoing.highestSentSeq) return false;
+    const isRelayed = (frame.flags & FrameFlag.relayed) !== 0;
+    if (isRelayed && (this.#relay === null || frame.stableSeq > this.#ackMatrix.ownRow[q]!)) {
+      return false;
+    }
     this.#handler = handler;
     this.#now = now;
     const link = this.#links[q]!;
@@ -330,6 +382,10 @@ export class ReliableMulticast {
     if (this.#ackMatrix.ackedSeq(q, this.#self) > previousAckedSeq) this.#handleAck(q);
     this.#receiveSegments(frame, link);
     this.#ackMatrix.applyPendingClock(q);
+    if (isRelayed) {
+      this.#relay!.receive(frame);
+      this.#retainedSegments?.discardUpTo(q, frame.stableSeq);
+    }
     const ackedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
     // The acknowledgements in a frame that has waited in a connection are stale.
     const isFromTcp = frame.flags & FrameFlag.usesTcp && frame.timestamps.length > 0;
@@ -394,6 +450,7 @@ export class ReliableMulticast {
     this.#clock = clock;
     this.#flags = isFinished ? FrameFlag.done : 0;
     this.#carrierSelector?.tick(now);
+    this.#relay?.update(this.#outgoing.stableSeq, this.#outgoing.stableTime);
     this.#transmit();
     if (this.#fec !== null && now >= this.#fec.deadline) {
       this.#fec.tick(this.#outgoing.announcedClock(clock), now);
@@ -401,7 +458,10 @@ export class ReliableMulticast {
     for (let q = 0; q < this.#groupSize; q++) {
       if (q !== this.#self) this.#tickLink(q, this.#links[q]!);
     }
-    for (const q of awaited) this.#probe(q);
+    const extraWaitMs = this.#relay === null || awaited.length === 0
+      ? 0
+      : ANNOUNCEMENT_TIMEOUT_MS + 2 * this.roundTripMs;
+    for (const q of awaited) this.#probe(q, extraWaitMs);
     for (const link of this.#links) {
       if (link.probeAt <= now) link.stopProbing(); // No longer awaited.
     }
@@ -424,11 +484,19 @@ export class ReliableMulticast {
   #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#ackMatrix.accept(q, seq, time);
     this.#retainedSegments?.retain(q, seq, kind, payload);
+    this.#relay?.recordSegment(q, time);
     this.#hasNewAcks = true;
     this.#handler.accept(q, seq, time, kind, payload);
     this.#links[q]!.isAckPending = true;
-    if (this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs)) this.#remeasureIfSilent();
+    if (this.#relay !== null) this.#ackTimer.schedule(this.#now, this.#roundTripIfSendingMs);
+    else if (this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs)) {
+      this.#remeasureIfSilent();
+    }
   }
+
+  /** A relayed acknowledgement is delayed only if it may share a datagram with own segments. */
+  readonly #roundTripIfSendingMs = (): Millis =>
+    this.#outgoing.hasUnstable ? this.#slowestRoundTripMs() : 0;
 
   /** Requests new round-trip samples, unless this process's own segments have provided some. */
   #remeasureIfSilent(): void {
@@ -516,17 +584,23 @@ export class ReliableMulticast {
 
   // --- sending
 
-  /** Multicasts the segments that the window allows, or else an acknowledgement if one is due. */
+  /**
+   * Multicasts the segments that the window allows, or else an acknowledgement or an announcement if
+   * one is due.
+   */
   #transmit(): void {
     const { highestSentSeq, usesTcp } = this.#outgoing;
     const segmentCount = this.#outgoing.takeSendable(this.#now);
     if (segmentCount > 0) this.#multicastSegments(segmentCount, highestSentSeq);
     // An acknowledgement in a connection would wait behind the backlog.
     if (segmentCount === 0 || usesTcp) {
-      if (this.#now < this.#ackTimer.deadline) return;
-      if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
+      if (!this.#relay?.isAnnouncementDue) {
+        if (this.#now < this.#ackTimer.deadline) return;
+        if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
+      }
       this.#outbox.multicast(this.#emptyFrame());
     }
+    this.#relay?.markAnnounced();
     this.#hasNewAcks = false;
     this.#ackTimer.markSent();
     for (const link of this.#links) link.isReplyOwed = link.isAckPending = false;
@@ -580,7 +654,7 @@ export class ReliableMulticast {
 
   /**
    * Sends acknowledgements only to the senders of new segments, since no other member needs them to
-   * deliver.
+   * deliver, or the senders relay them.
    */
   #ackToSenders(): void {
     this.#ackTimer.markSent();
@@ -609,11 +683,12 @@ export class ReliableMulticast {
     this.#lossReporter?.tick(q, link.roundTrip.minMs, this.#now);
   }
 
-  #probe(q: ProcessId): void {
+  /** @param extraWaitMs Added to the timeout before the first probe. */
+  #probe(q: ProcessId, extraWaitMs: Millis): void {
     const link = this.#links[q]!;
     const pauseMs = DATAGRAM_BYTES / this.#outgoing.windowTo(q).rateLimit.rate;
     if (link.probeAt === Infinity) {
-      link.probeAt = this.#now + link.roundTrip.timeoutMs() + pauseMs;
+      link.probeAt = this.#now + link.roundTrip.timeoutMs() + pauseMs + extraWaitMs;
     } else if (this.#now >= link.probeAt) {
       TRANSPORT_COVERAGE.probed.hit();
       this.#send(q, this.#emptyFrame(FrameFlag.replyRequested));
@@ -639,6 +714,7 @@ export class ReliableMulticast {
     frame.lastSentSeq = this.#outgoing.lastSentSeq;
     frame.clock = this.#outgoing.announcedClock(this.#clock);
     frame.acks.set(this.#ackMatrix.ownRow);
+    this.#relay?.fillFrame(frame);
     return frame;
   }
 

@@ -65,6 +65,7 @@ export class RttEstimator {
   /** The minimum round-trip time; Infinity before the first sample. */
   minMs: Millis = Infinity;
   latestMs: Millis = 0;
+  minTimeoutMs: Millis = MIN_TIMEOUT_MS;
 
   /** Whether a datagram that arrives this soon after a request is too early to be the reply. */
   isTooEarly(elapsedMs: Millis): boolean {
@@ -102,7 +103,7 @@ export class RttEstimator {
    */
   timeoutMs(failureCount = 0): Millis {
     const factor = 2 ** Math.min(failureCount, MAX_DOUBLINGS);
-    const timeoutMs = Math.max(this.#baseTimeoutMs, MIN_TIMEOUT_MS) * factor;
+    const timeoutMs = Math.max(this.#baseTimeoutMs, this.minTimeoutMs) * factor;
     const { maxTimeoutMs } = this;
     if (timeoutMs <= maxTimeoutMs) return timeoutMs;
     TRANSPORT_COVERAGE.maxTimeoutReached.hit();

@@ -230,7 +230,7 @@ export class CrossViewMessages {
   endView(endedView: ViewProcess): void {
     this.counts.addEndedView(endedView);
     this.#logicalTime = Math.max(this.#logicalTime, endedView.process.time);
-    this.#roundTripMs = endedView.roundTripMs || this.#roundTripMs;
+    this.#roundTripMs = endedView.roundTripBoundMs || this.#roundTripMs;
     this.#frozenAt = endedView.frozenAt;
     this.#backoffMs = endedView.nextBackoffMs;
     this.#lastContactAt = endedView.lastContactAt;

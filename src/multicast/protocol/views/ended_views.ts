@@ -10,6 +10,7 @@
 import { RetryTimer } from "../../../base/backoff.ts";
 import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
 import { type Frame } from "../frame.ts";
+import type { Decision } from "./failed_admissions.ts";
 import type { Flush } from "./flush.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
@@ -17,6 +18,9 @@ import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
 /** The backoff for repeating a decision to members that haven't installed the new view. */
 const FIRST_REMINDER_MS: Millis = 50;
 const MAX_REMINDER_MS: Millis = 500;
+
+/** A large view takes longer to install, and its decision takes several datagrams. */
+const LARGE_VIEW_REMINDER_MS: Millis = 250;
 
 const MAX_RETAINED_DECISIONS = 16;
 
@@ -27,7 +31,7 @@ export class EndedViews {
   readonly #successors = new Map<number, Successor>();
   /** The flushes that other members may still have to complete, by view number. */
   readonly #flushes = new Map<number, Flush>();
-  readonly #reminderTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
+  #reminderTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   readonly #formerMemberTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   /**
    * The members of the ended views by ID, oldest first. The map is limited to the maximum group
@@ -47,6 +51,12 @@ export class EndedViews {
   recordDecision(viewNumber: number, successor: Successor): void {
     this.#successors.set(viewNumber, successor);
     this.#successors.delete(viewNumber - MAX_RETAINED_DECISIONS);
+  }
+
+  /** Returns the decision that ended the view with this number, if it is still known. */
+  findDecision(viewNumber: number): Decision | null {
+    const successor = this.#successors.get(viewNumber);
+    return successor === undefined ? null : { viewNumber, successor };
   }
 
   /** Sends the decision to all members of the ending view and of the next view. */
@@ -78,8 +88,9 @@ export class EndedViews {
   }
 
   /** Restarts the reminders when a new view is installed. */
-  restartReminders(now: Millis): void {
-    this.#reminderTimer.restart();
+  restartReminders(isLarge: boolean, now: Millis): void {
+    const firstMs = isLarge ? LARGE_VIEW_REMINDER_MS : FIRST_REMINDER_MS;
+    this.#reminderTimer = new RetryTimer(firstMs, MAX_REMINDER_MS);
     this.#reminderTimer.fireIfDue(now);
   }
 

@@ -6,6 +6,11 @@
  * that it is waiting for, since the path between the two may be the only broken one. Suspicions are
  * reported to all members.
  *
+ * A large group saves five heartbeats in six: a member sends them only to the next member, and half
+ * as often. If a heartbeat is late, its receiver pings all of its few predecessors, and counts their
+ * silence from the last heartbeat. So a failure is noticed as quickly, even if it hits several
+ * neighbors, and lost datagrams still cause few suspicions.
+ *
  * Silence and a refused connection only raise a suspicion, because a firewall or a proxy can cause
  * both. A suspicion lets a majority exclude the member. Only a proof of death reduces the quorum.
  *
@@ -27,6 +32,15 @@ import type { ViewMessageBody } from "./view_messages.ts";
 export const FAILURE_TIMEOUT_MS: Millis = 1000;
 
 const HEARTBEATS_PER_TIMEOUT = 10;
+
+/** While heartbeats are saved, their interval is this many times as long. */
+const SAVING_INTERVAL_FACTOR = 2;
+
+/** One of those heartbeats is late after this many of its intervals. */
+const LATE_HEARTBEAT_INTERVALS = 1.25;
+
+/** Round trips are then measured only once in this many failure timeouts. */
+const SAVING_MEASURE_TIMEOUTS = 4;
 
 /** Extra time for a new member's first heartbeat, since its round-trip time is unknown. */
 export const NEW_MEMBER_GRACE_MS: Millis = 1000;
@@ -84,6 +98,8 @@ export class FailureDetector {
   readonly #peers: readonly PeerState[];
   /** The members that monitor this one. */
   readonly #monitors: readonly ProcessId[];
+  /** The members that this one may monitor, the nearest first. */
+  readonly #predecessors: readonly PeerState[];
   /** The members that send no heartbeats to this one, the next to be measured first. */
   readonly #unmonitored: ProcessId[];
   #measureAt: Millis;
@@ -108,6 +124,9 @@ export class FailureDetector {
    * from all monitored members and no member was suspected.
    */
   lastContactAt: Millis = -Infinity;
+
+  /** Whether to save heartbeats. All members must do so, and `lastContactAt` is then unreliable. */
+  savesHeartbeats = false;
 
   /**
    * @param self This member's position in the view.
@@ -134,6 +153,7 @@ export class FailureDetector {
     );
     const monitored = neighbourOffsets.map((offset) => (self + size - offset) % size);
     this.#peers = initialGraceMs.map((ms, p) => new PeerState(p, monitored.includes(p), now + ms));
+    this.#predecessors = monitored.map((p) => this.#peers[p]!);
     this.#monitors = neighbourOffsets.map((offset) => (self + offset) % size);
     this.#unmonitored = Array.from(
       { length: size - 1 - monitored.length },
@@ -225,7 +245,8 @@ export class FailureDetector {
   /** Records a datagram from p, which counts as a heartbeat. */
   recordHeartbeat(p: ProcessId, now: Millis): void {
     this.#hasFalseTimeout ||= this.#peers[p]!.isSilent;
-    this.#peers[p]!.recordHeartbeat(this.#failureTimeoutMs, now);
+    const expectedIntervalMs = this.savesHeartbeats ? this.#savingIntervalMs : 0;
+    this.#peers[p]!.recordHeartbeat(this.#failureTimeoutMs, expectedIntervalMs, now);
   }
 
   /**
@@ -323,7 +344,8 @@ export class FailureDetector {
    */
   takeMembersToMeasure(roundTripMs: Millis, now: Millis): ProcessId[] {
     if (now < this.#measureAt) return [];
-    this.#measureAt = now + this.#failureTimeoutMs;
+    const timeoutCount = this.savesHeartbeats ? SAVING_MEASURE_TIMEOUTS : 1;
+    this.#measureAt = now + timeoutCount * this.#failureTimeoutMs;
     if (roundTripMs > this.#failureTimeoutMs) return [...this.#peers.keys()];
     const next = this.#unmonitored.splice(0, 1);
     this.#unmonitored.push(...next);
@@ -354,11 +376,14 @@ export class FailureDetector {
     if (lateMs > this.#recentContactMs / 2) this.#staleUntil = now + this.#recentContactMs / 2;
     const isHeartbeatDue = now >= this.#heartbeatAt;
     if (isHeartbeatDue) {
-      this.#heartbeatAt = now + this.heartbeatMs;
+      this.#chooseMonitored(now);
+      const isSlow = this.savesHeartbeats && this.#isAllWell;
+      this.#heartbeatAt = now + (isSlow ? this.#savingIntervalMs : this.heartbeatMs);
       // Repeat the report: some members may still receive this member's datagrams, and must learn
       // that they have to continue without it.
       if (this.#isIsolated) this.#isReportSent = false;
-      for (const p of this.#monitors) this.#send(p, { type: "alive" });
+      const monitors = this.savesHeartbeats ? this.#monitors.slice(0, 1) : this.#monitors;
+      for (const p of monitors) this.#send(p, { type: "alive" });
       for (const peer of this.#peers) {
         if (peer.isPinged) this.#send(peer.position, { type: "ask" });
       }
@@ -392,6 +417,27 @@ export class FailureDetector {
     for (const peer of this.#peers) peer.diedInContact = peer.isDead;
   }
 
+  get #savingIntervalMs(): Millis {
+    return SAVING_INTERVAL_FACTOR * this.heartbeatMs;
+  }
+
+  get #isAllWell(): boolean {
+    return !this.#peers.some((peer) => peer.isPinged || peer.isSuspected);
+  }
+
+  /** While heartbeats are saved, only the nearest predecessor is monitored, unless it is late. */
+  #chooseMonitored(now: Millis): void {
+    const { silentSince } = this.#predecessors[0]!;
+    const isLate = this.savesHeartbeats &&
+      now - silentSince > LATE_HEARTBEAT_INTERVALS * this.#savingIntervalMs;
+    for (const [i, peer] of this.#predecessors.entries()) {
+      const isMonitored = i === 0 || isLate || !this.savesHeartbeats;
+      if (isMonitored && !peer.isMonitored) peer.restartTimeout(isLate ? silentSince : now);
+      peer.isMonitored = isMonitored;
+      if (isLate && !peer.isDead) peer.isPinged = true;
+    }
+  }
+
   get #recentContactMs(): Millis {
     return Math.min(
       RECENT_CONTACT_FRACTION * this.#failureTimeoutMs,
@@ -422,10 +468,20 @@ export class FailureDetector {
       ),
       ended: this.#selectMembers(isReportedCrashed),
     };
-    for (const peer of this.#peers) {
+    for (const peer of this.#listReportRecipients()) {
       if (peer.position === this.#self || isReportedCrashed(peer)) continue;
       this.#send(peer.position, report);
     }
+  }
+
+  /**
+   * All members may notice a crash at once. In a large group, only the crashed member's monitors then
+   * tell all. The others tell the member that will coordinate.
+   */
+  #listReportRecipients(): readonly PeerState[] {
+    const tellsAll = !this.savesHeartbeats || this.#peers.some(({ isSilent }) => isSilent) ||
+      this.#predecessors.some(({ hasCrashed }) => hasCrashed);
+    return tellsAll ? this.#peers : [this.#peers.find(({ isSuspected }) => !isSuspected)!];
   }
 
   /** Whether a datagram is expected from a member that hasn't timed out yet. */
@@ -474,8 +530,8 @@ class PeerState {
 
   /** The member's position in the view. */
   readonly position: ProcessId;
-  /** Whether the member sends its heartbeats to this process. */
-  readonly isMonitored: boolean;
+  /** Whether this process expects heartbeats from the member. */
+  isMonitored: boolean;
   /** Whether this detector has timed the member out. */
   isSilent = false;
   isSuspectedByOthers = false;
@@ -504,6 +560,10 @@ class PeerState {
     this.#silentSince = graceEndsAt;
   }
 
+  get silentSince(): Millis {
+    return this.#silentSince;
+  }
+
   get hasCrashed(): boolean {
     return this.isDead || this.crashSuspectedAt < Infinity;
   }
@@ -516,11 +576,13 @@ class PeerState {
     return this.isUnreachable || this.isSuspectedByOthers;
   }
 
-  recordHeartbeat(failureTimeoutMs: Millis, now: Millis): void {
+  /** @param expectedIntervalMs Only the part of an interval beyond this one extends the timeout. */
+  recordHeartbeat(failureTimeoutMs: Millis, expectedIntervalMs: Millis, now: Millis): void {
     if (this.#isNew) this.#silentSince = now;
     this.#isNew = false;
     // Cap the sample. A longer gap was a timeout or a local pause, and would distort the estimate.
-    const intervalMs = Math.min(Math.max(0, now - this.#silentSince), failureTimeoutMs);
+    const silenceMs = now - this.#silentSince - expectedIntervalMs;
+    const intervalMs = Math.min(Math.max(0, silenceMs), failureTimeoutMs);
     this.#deviationMs += (Math.abs(intervalMs - this.#meanIntervalMs) - this.#deviationMs) / 4;
     this.#meanIntervalMs += (intervalMs - this.#meanIntervalMs) / 8;
     this.#silentSince = Math.max(now, this.#silentSince);

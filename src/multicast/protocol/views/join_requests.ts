@@ -3,7 +3,8 @@
  * processes across views, since a join request can prove that an earlier process is dead.
  */
 
-import type { Millis, ProcessId } from "../../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../../base/process.ts";
+import { FailedAdmissions } from "./failed_admissions.ts";
 import {
   hasSameAddress,
   hasTakenPort,
@@ -19,10 +20,14 @@ const REQUEST_TTL_MS: Millis = 1500;
 
 const MAX_REQUESTS = 1000;
 
+/** In a large view, a reply that has arrived isn't repeated sooner. It lists all members. */
+const REPLY_INTERVAL_MS: Millis = 400;
+
 /** The part of a `ViewProcess` that is notified of crashes and join requests. */
 interface CurrentView {
   readonly view: View;
   readonly self: ProcessId;
+  readonly isRelayed: boolean;
   markDead(p: ProcessId): void;
   suspect(p: ProcessId): void;
   wake(): void;
@@ -32,6 +37,8 @@ interface JoinRequest {
   readonly member: Member;
   readonly responderIds: ReadonlySet<number>;
   readonly requestedAt: Millis;
+  /** When this member last replied. */
+  repliedAt: Millis;
 }
 
 export class JoinRequests {
@@ -44,6 +51,10 @@ export class JoinRequests {
   readonly #suspectedIds = new Set<number>();
   /** The IDs of the latest requesters, in the order of their first requests. */
   readonly #requesterIds: number[] = [];
+
+  readonly failedAdmissions = new FailedAdmissions();
+  /** When the latest joiner made its first request. */
+  lastArrivalAt: Millis = -Infinity;
 
   /**
    * Handles a join request, and returns the reply or null. `responderIds` lists the members that
@@ -80,6 +91,11 @@ export class JoinRequests {
       else if (member.name === from.name && hasSameAddress(member, from)) currentView.suspect(p);
     }
     currentView.wake();
+    const request = this.#requests.get(from.id);
+    // A joiner without a request has been admitted.
+    const isReplyDue = request !== undefined && now - request.repliedAt >= REPLY_INTERVAL_MS;
+    if (currentView.isRelayed && isAnswered && !isReplyDue) return null;
+    if (request !== undefined) request.repliedAt = now;
     return { type: "inside", members };
   }
 
@@ -92,10 +108,13 @@ export class JoinRequests {
         (other.name === member.name || !isForwarded(member, responderIds));
       if (isPredecessor) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
+    const earlier = previous?.member.incarnation === member.incarnation ? previous : undefined;
+    if (earlier === undefined) this.lastArrivalAt = now;
     this.#requests.set(member.id, {
       member,
       responderIds: new Set(responderIds),
       requestedAt: now,
+      repliedAt: earlier?.repliedAt ?? -Infinity,
     });
   }
 
@@ -146,17 +165,27 @@ export class JoinRequests {
     return [...this.#requests.values()].map(({ member }) => member);
   }
 
+  /** Whether a joiner is still collecting the replies of `members`. */
+  isAnyCollecting(members: readonly Member[], now: Millis): boolean {
+    return this.pendingJoiners(now).some((joiner) => !this.#hasAllReplies(joiner, members));
+  }
+
+  #hasAllReplies(joiner: Member, members: readonly Member[]): boolean {
+    const { responderIds } = this.#requests.get(joiner.id)!;
+    return members.every(({ id }) => responderIds.has(id));
+  }
+
   /**
    * Returns the joiners that have received a reply from all of `members`. A joiner that only some
    * members can reach would be excluded again immediately. Of several with one name, only the latest
-   * is returned, since it has probably replaced the others.
+   * is returned, since it has probably replaced the others. A full group admits nobody.
    */
   admissibleJoiners(members: readonly Member[], now: Millis): Member[] {
-    const joiners = this.pendingJoiners(now).filter((member) => {
-      const { responderIds } = this.#requests.get(member.id)!;
-      return members.every(({ id }) => responderIds.has(id)) &&
-        !members.some((other) => isSameMember(other, member));
-    });
-    return [...new Map(joiners.map((member) => [member.name, member])).values()];
+    const joiners = this.pendingJoiners(now).filter((member) =>
+      this.#hasAllReplies(member, members) && this.failedAdmissions.mayRetry(member, now) &&
+      !members.some((other) => isSameMember(other, member))
+    );
+    return [...new Map(joiners.map((member) => [member.name, member])).values()]
+      .slice(0, MAX_GROUP_SIZE - members.length);
   }
 }

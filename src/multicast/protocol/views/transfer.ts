@@ -43,7 +43,7 @@ export class Transfer {
       size: 2,
       order: "fifo",
       fragmentBytes,
-      isReady: isReceiverReady,
+      handshake: isReceiverReady ? "skipped" : "direct",
     }, {
       send: (to, frame) => frameOutbox.send(to, frame),
       multicast: (frame) => frameOutbox.multicast(frame),

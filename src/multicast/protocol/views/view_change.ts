@@ -53,6 +53,13 @@ export interface ViewChangeContext {
   fetchUpToCut(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
   /** Whether these survivors may continue as a minority, given that all other members are dead. */
   mayContinue(survivors: readonly ProcessId[]): boolean;
+  /**
+   * Whether the view is large. Its replies often take longer than the first retries would wait, and
+   * each retry goes to all members.
+   *
+   * @default {false}
+   */
+  readonly isLarge?: boolean;
 }
 
 /** The part of the failure detector that a coordinator consults. */
@@ -135,7 +142,7 @@ export class ViewChange {
       MAX_RETRY_MS,
       MAX_RETRY_HEARTBEATS * detector.heartbeatMs || Infinity,
     );
-    this.#retryTimer = new RetryTimer(FIRST_RETRY_MS, maxRetryMs);
+    this.#retryTimer = new RetryTimer(context.isLarge ? maxRetryMs : FIRST_RETRY_MS, maxRetryMs);
   }
 
   /** The acceptor's state, which a member with a disk stores before it sends a message. */
@@ -241,11 +248,28 @@ export class ViewChange {
       return;
     }
     if (this.#isProposalOutdated) this.start();
+    const isRetry = this.#retryTimer.dueAt > -Infinity;
     if (!this.#retryTimer.fireIfDue(now)) return;
     const body = this.#currentRequest();
     for (let p = 0; p < this.#view.members.length; p++) {
       if (p !== this.#self) this.#context.sendViewMessage(p, body);
     }
+    if (isRetry && this.#context.isLarge && this.#proposal !== null) this.#repeatFreeze();
+  }
+
+  /**
+   * A long proposal may not get through to all members. A short message keeps those from taking
+   * over, which would oblige the next coordinator to repeat the same proposal.
+   */
+  #repeatFreeze(): void {
+    for (const p of this.awaitedMembers) {
+      this.#context.sendViewMessage(p, { type: "freeze", ballot: this.#ownBallot });
+    }
+  }
+
+  /** This coordinator's undecided proposal, if `start` would replace it; otherwise null. */
+  get replaceableProposal(): Successor | null {
+    return this.isCoordinating && this.#newValueBallot === this.#ownBallot ? this.#proposal : null;
   }
 
   /**
@@ -253,8 +277,9 @@ export class ViewChange {
    * become unreachable.
    */
   get #isProposalOutdated(): boolean {
-    return this.#proposal !== null && this.#newValueBallot === this.#ownBallot &&
-      this.#stayingMembers(this.#proposal).some((p) => this.#detector.isUnreachable(p));
+    const proposal = this.replaceableProposal;
+    return proposal !== null &&
+      this.#stayingMembers(proposal).some((p) => this.#detector.isUnreachable(p));
   }
 
   #currentRequest(): ViewMessageBody {
@@ -328,7 +353,7 @@ export class ViewChange {
     if (this.#promises.size !== this.#promiseCount) {
       this.#promiseCount = this.#promises.size;
       this.#promiseCountChangedAt = now;
-      if (hasBrokenLink(this.#promises)) this.#retryTimer.restart();
+      if (!this.#context.isLarge && hasBrokenLink(this.#promises)) this.#retryTimer.restart();
     }
     if (!this.hasQuorum(this.#promises)) {
       this.#quorumSince = Infinity;

@@ -3,7 +3,7 @@
 import type { Millis, Order } from "../../../base/process.ts";
 import type { GroupOutbox } from "../frame.ts";
 import { type GroupOptions, GroupProcess } from "../group_process.ts";
-import type { GroupLimits } from "../limits.ts";
+import { GROUP_LIMITS, type GroupLimits } from "../limits.ts";
 import type { NetworkPathOptions } from "../limits.ts";
 import type { TraceListener } from "../trace/trace_event.ts";
 import type { Member } from "./view.ts";
@@ -37,10 +37,20 @@ export interface ViewOptions extends Omit<NetworkPathOptions, "fragmentBytes"> {
    * `isQuorum`. False by default.
    */
   readonly mayContinue?: (minority: Minority) => boolean;
+  /**
+   * Whether `mayContinue` relies on `deadAfterContactLoss`, so that even a large view must send all
+   * its heartbeats. It must be the same at all members; false by default.
+   */
+  readonly needsContactTimes?: boolean;
   /** Whether this process is reached through a forwarded address, as with NAT or a proxy. */
   readonly isAddressForwarded?: boolean | undefined;
   /** Called with each step of the multicast protocol. */
   readonly onTrace?: TraceListener | undefined;
+}
+
+/** See `GroupLimits.smallGroupSize`. */
+export function smallGroupSizeOf({ limits }: Pick<ViewOptions, "limits">): number {
+  return limits?.smallGroupSize ?? GROUP_LIMITS.smallGroupSize;
 }
 
 /** The surviving and the dead members of a view, used to decide whether a minority may continue. */

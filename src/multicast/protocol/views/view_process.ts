@@ -15,7 +15,9 @@ import {
   type TcpOutbox,
 } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
+import { FIRST_MEMBER } from "../handshake.ts";
 import type { SequencerPreference } from "../ordering/sequencer_choice.ts";
+import { Admissions } from "./admissions.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
 import { FailureDetector, MAX_ROUND_TRIP_MS, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
 import { Flush } from "./flush.ts";
@@ -35,7 +37,18 @@ import {
 } from "./view.ts";
 import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
-import type { Minority, ViewFactories, ViewOptions } from "./view_options.ts";
+import {
+  type Minority,
+  smallGroupSizeOf,
+  type ViewFactories,
+  type ViewOptions,
+} from "./view_options.ts";
+
+/**
+ * A handshake's duration counts as a round trip for this many times as long. It may only show that a
+ * member has started late.
+ */
+const HANDSHAKE_VALIDITY_FACTOR = 8;
 
 /** The loss of the quorum is reported only after the member has been frozen for this long. */
 const NO_QUORUM_TIMEOUT_MS: Millis = 1000;
@@ -93,10 +106,12 @@ export class ViewProcess implements GroupOutbox {
   readonly #frameOutbox: FrameOutbox;
   readonly #detector: FailureDetector;
   readonly #initialRoundTripMs: Millis;
+  readonly #installedAt: Millis;
+  /** How long the handshake of a large view took; null until it is complete, and in a small view. */
+  #relayedHandshakeMs: Millis | null = null;
   /** For each member, until when its messages from before this view count as heartbeats. */
   readonly #installDeadlines: readonly Millis[];
   readonly #viewChange: ViewChange;
-  readonly #joinRequests: JoinRequests;
   readonly #leavingMembers = new Set<ProcessId>();
   /**
    * The number of each member's messages that were delivered before this view; null until this
@@ -111,6 +126,7 @@ export class ViewProcess implements GroupOutbox {
   /** The maximum fragment size for transfers, which run as groups of two. */
   readonly #transferFragmentBytes: number;
   readonly #mayContinue: (minority: Minority) => boolean;
+  readonly #needsContactTimes: boolean;
   /** Whether the cut is what every survivor has, so that no member fetches segments. */
   readonly #isCutHeldByAll: boolean;
   /** The members that were suspected of crashing since the last tick. */
@@ -133,6 +149,7 @@ export class ViewProcess implements GroupOutbox {
   /** This member's position in the view. */
   readonly self: ProcessId;
   readonly process: GroupProcess;
+  readonly admissions: Admissions;
   /** Whether this member can multicast: it has the group's state, and isn't frozen. */
   isOpen: boolean;
   /** When this member froze; Infinity if it hasn't. */
@@ -156,8 +173,8 @@ export class ViewProcess implements GroupOutbox {
     this.view = view;
     this.self = self;
     this.#outbox = outbox;
-    this.#joinRequests = joinRequests;
-    this.#now = now;
+    this.admissions = new Admissions(view, joinRequests, smallGroupSizeOf(options), now);
+    this.#now = this.#installedAt = now;
     const {
       order,
       limits = {},
@@ -166,9 +183,11 @@ export class ViewProcess implements GroupOutbox {
       mayContinue = () => false,
     } = options;
     this.#mayContinue = mayContinue;
+    this.#needsContactTimes = options.needsContactTimes ?? false;
     this.#isCutHeldByAll = ORDER_TRAITS[order].heldBy === "all";
     const { datagramBytes, usesFec, expectsBacklog, isLocal } = options;
     const size = view.members.length;
+    const isLarge = size > smallGroupSizeOf(options);
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
       outbox.sendViewMessage(to, body);
     const isNew = (p: ProcessId) => view.number === 1 || state === null || view.joiners.includes(p);
@@ -178,9 +197,10 @@ export class ViewProcess implements GroupOutbox {
     this.#initialRoundTripMs = roundTripMs;
     // The view change took longer than a round trip to any member that took part in it.
     const viewChangeMs = Math.min(now - start.frozenAt, MAX_ROUND_TRIP_MS);
-    this.#installDeadlines = view.members.map((_, p) =>
-      now + (isNew(p) ? MAX_ROUND_TRIP_MS : viewChangeMs)
-    );
+    this.#installDeadlines = view.members.map((_, p) => {
+      const isPatient = view.joiners.includes(p) ? this.admissions.isPatientWith(p) : isNew(p);
+      return now + (isPatient ? MAX_ROUND_TRIP_MS : viewChangeMs);
+    });
     this.#detector = new FailureDetector(
       self,
       initialGraceMs,
@@ -198,7 +218,7 @@ export class ViewProcess implements GroupOutbox {
         const promisers = [...promises.keys()].map((p) => view.members[p]!);
         // Admit no joiners during a state transfer, since each view change restarts it.
         const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
-        const joiners = allHaveState ? joinRequests.admissibleJoiners(promisers, this.#now) : [];
+        const joiners = allHaveState ? this.admissions.selectJoiners(promisers, this.#now) : [];
         const chooseCut = this.#isCutHeldByAll ? Math.min : Math.max;
         const departures = {
           leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
@@ -216,6 +236,7 @@ export class ViewProcess implements GroupOutbox {
         return !needsCut || this.#fetchUpToCut(successor, sources, fetchTime);
       },
       mayContinue: (survivors) => mayContinue(this.#describeMinority(survivors)),
+      isLarge,
     }, this.#detector);
     this.#deliveredInView = view.members.map(() => 0);
     this.#receivedInView = view.members.map(() => 0);
@@ -238,6 +259,7 @@ export class ViewProcess implements GroupOutbox {
         expectsBacklog,
         isLocal,
         hasViewChanges: failureTimeoutMs < Infinity && size > 1,
+        handshake: !isLarge ? "direct" : view.number === 1 ? "relayed-after-hellos" : "relayed",
       },
       this,
     );
@@ -249,6 +271,21 @@ export class ViewProcess implements GroupOutbox {
   get successor(): Successor | null {
     const { decision } = this.#viewChange;
     return decision !== null && this.#isReadyToEndView ? decision : null;
+  }
+
+  /** Whether the view is large, and isn't known to have a member of an earlier release. */
+  get isRelayed(): boolean {
+    return this.process.isRelayed;
+  }
+
+  /** The members to which this one repeats the decision that has started the view. */
+  get laggingMembers(): Member[] {
+    const { members, joiners } = this.view;
+    if (!this.isRelayed) return this.process.waitingFor.map((p) => members[p]!);
+    // That is the first member's task. If it fails, a quorum may depend on the joiners.
+    const silentJoiners = joiners.filter((p) => this.#detector.isUnreachable(p));
+    return [...new Set([...this.waitingFor, ...silentJoiners])]
+      .filter((p) => p !== FIRST_MEMBER).map((p) => members[p]!);
   }
 
   /** The current sequencer; null in the other orders. */
@@ -291,7 +328,18 @@ export class ViewProcess implements GroupOutbox {
 
   /** The longest round-trip time to a member, including queues. */
   get roundTripMs(): Millis {
-    return Math.min(this.process.latestRoundTripMs(this.#initialRoundTripMs), MAX_ROUND_TRIP_MS);
+    const unmeasuredMs = this.#relayedHandshakeMs === null ? this.#initialRoundTripMs : 0;
+    return Math.min(this.process.latestRoundTripMs(unmeasuredMs), MAX_ROUND_TRIP_MS);
+  }
+
+  /**
+   * Like `roundTripMs`, but errs on the long side. In a large view, only the first member measures
+   * all paths. The others know that the handshake has waited for the slowest one.
+   */
+  get roundTripBoundMs(): Millis {
+    const handshakeMs = Math.min(this.#relayedHandshakeMs ?? 0, MAX_ROUND_TRIP_MS);
+    const isRecent = this.#now - this.#installedAt < HANDSHAKE_VALIDITY_FACTOR * handshakeMs;
+    return Math.max(this.roundTripMs, isRecent ? handshakeMs : 0);
   }
 
   get nextBackoffMs(): Millis {
@@ -523,6 +571,9 @@ export class ViewProcess implements GroupOutbox {
 
   tick(now: Millis): void {
     this.#now = now;
+    if (this.isRelayed && this.process.isReady) {
+      this.#relayedHandshakeMs ??= now - this.#installedAt;
+    }
     if (now >= this.#membershipDueAt) this.#tickMembership(now);
     this.process.tick(now);
   }
@@ -531,13 +582,12 @@ export class ViewProcess implements GroupOutbox {
   #tickMembership(now: Millis): void {
     while (this.#newSuspects.length > 0) this.#detector.suspect(this.#newSuspects.shift()!, now);
     if (this.process.isReady) this.#detector.markReady(now);
+    this.#detector.savesHeartbeats = this.isRelayed && !this.#needsContactTimes;
     if (this.#detector.tick(now)) {
       this.process.collectGarbage();
       if (this.frozenAt === Infinity) {
-        this.#detector.ping(this.process.neededProcesses, this.roundTripMs, now);
-        for (const p of this.#detector.takeMembersToMeasure(this.roundTripMs, now)) {
-          this.process.measureRoundTripTo(p, now);
-        }
+        this.#detector.ping(this.process.neededProcesses, this.roundTripBoundMs, now);
+        this.#measureRoundTrips(now);
       } else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
         // The coordinator may have no quorum, and this member can find that out only by pinging the
         // suspected members itself. If this member has no quorum either, it pings all members, so
@@ -555,6 +605,7 @@ export class ViewProcess implements GroupOutbox {
     this.#detector.trackContact(this.frozenAt === Infinity, now);
     this.#coordinateIfNeeded(now);
     this.#flush?.tick(now);
+    this.#withdrawJoinersIfStuck(now);
     this.#viewChange.tick(now);
     const { decision } = this.#viewChange;
     this.#isReadyToEndView = decision !== null && this.#isDoneWithView(decision, now);
@@ -566,6 +617,16 @@ export class ViewProcess implements GroupOutbox {
       this.#flush?.deadline ?? Infinity,
       this.#transfers.deadline,
     );
+  }
+
+  #measureRoundTrips(now: Millis): void {
+    const members = this.#detector.takeMembersToMeasure(this.roundTripMs, now);
+    // After a long round trip, a large view measures again only the paths that it has measured.
+    const paths = this.isRelayed && members.length > 1 ? this.process.paths : null;
+    for (const p of members) {
+      const isUnmeasured = paths?.[p]?.roundTripMs === null;
+      if (!isUnmeasured) this.process.measureRoundTripTo(p, now);
+    }
   }
 
   /** Whether this member has nothing more to do in this view. */
@@ -619,7 +680,7 @@ export class ViewProcess implements GroupOutbox {
     // A member that can't reach a quorum would only preempt a coordinator that can.
     const isNeeded = !isCoordinating && decision === null && (!isFrozen || this.#canReachQuorum) &&
       (isFrozen || this.#detector.isAnySuspected || this.#leavingMembers.size > 0 ||
-        (this.#mayAdmitJoiners && this.#admissibleJoiners().length > 0));
+        (this.#mayAdmitJoiners && this.#isAdmissionDue(now)));
     if (!this.#coordinatorTimer.shouldStart(isNeeded, roundTripMs, now)) return;
     this.#viewChange.start();
     this.#detector.expectRepliesFromAll(now + roundTripMs);
@@ -631,9 +692,17 @@ export class ViewProcess implements GroupOutbox {
     return this.hasState && this.areTransfersComplete && !onlyProviderKnows;
   }
 
-  #admissibleJoiners(): Member[] {
+  #withdrawJoinersIfStuck(now: Millis): void {
+    const proposal = this.#viewChange.replaceableProposal;
+    if (proposal === null || !this.admissions.shouldWithdraw(proposal, this.frozenAt, now)) {
+      return;
+    }
+    this.#viewChange.start();
+  }
+
+  #isAdmissionDue(now: Millis): boolean {
     const reachable = this.view.members.filter((_, p) => !this.#detector.isUnreachable(p));
-    return this.#joinRequests.admissibleJoiners(reachable, this.#now);
+    return this.admissions.isDue(reachable, this.view.members[this.self]!, now);
   }
 
   /**

@@ -2,7 +2,7 @@
  * Builds a coordinator's proposal: the members of the next view, and the cut of the current one.
  */
 
-import { MAX_GROUP_SIZE, type ProcessId } from "../../../base/process.ts";
+import type { ProcessId } from "../../../base/process.ts";
 import type { Member, Successor, View } from "./view.ts";
 import type { FrozenPromise } from "./view_messages.ts";
 
@@ -41,7 +41,7 @@ export function planSuccessor(
   const withoutState = nextPositions.filter((p) => !promises.get(p)!.hasState);
   const members = [
     ...[...withState, ...withoutState].map((p) => view.members[p]!),
-    ...joiners.slice(0, MAX_GROUP_SIZE - nextPositions.length),
+    ...joiners,
   ];
   return {
     members,

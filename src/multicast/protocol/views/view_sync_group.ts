@@ -40,11 +40,19 @@ import {
   type View,
 } from "./view.ts";
 import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
-import { DEFAULT_VIEW_FACTORIES, type Minority, type ViewOptions } from "./view_options.ts";
+import {
+  DEFAULT_VIEW_FACTORIES,
+  type Minority,
+  smallGroupSizeOf,
+  type ViewOptions,
+} from "./view_options.ts";
 import { type ViewOutbox, ViewProcess } from "./view_process.ts";
 import { type DepartedMember, listDepartures, type ViewSyncOutbox } from "./view_sync_outbox.ts";
 
 export type { ViewSyncEvent, ViewSyncOutbox } from "./view_sync_outbox.ts";
+
+/** After a large view, only this many members send the decision to those that it excludes. */
+const MAX_NOTIFIERS = 3;
 
 /** One process's part in a view-synchronous group. */
 export class ViewSyncGroup {
@@ -85,7 +93,11 @@ export class ViewSyncGroup {
     this.#self = self;
     this.#options = options;
     this.#outbox = outbox;
-    this.#joinClient = new JoinClient(self, options.isAddressForwarded ?? false);
+    this.#joinClient = new JoinClient(
+      self,
+      options.isAddressForwarded ?? false,
+      smallGroupSizeOf(options),
+    );
     this.#messages = new CrossViewMessages(outbox);
     const { onTrace } = options;
     this.#factories = onTrace === undefined ? factories : {
@@ -380,7 +392,12 @@ export class ViewSyncGroup {
       if (group !== 0 && viewProcess !== null && group !== viewProcess.view.group) return true;
       viewProcess?.recordMessageBeforeInstall(sender, now);
       const reply = this.#joinRequests.receive(sender, body.heard, viewProcess, now);
-      if (reply !== null) this.#send(sender, viewProcess!.view.number, reply);
+      if (reply === null) return true;
+      this.#send(sender, viewProcess!.view.number, reply);
+      const missed = this.#joinRequests.failedAdmissions.missedDecisionOf(sender);
+      if (missed !== null) {
+        this.#send(sender, missed.viewNumber, { type: "decided", successor: missed.successor });
+      }
       return true;
     }
     if (viewProcess === null) {
@@ -444,10 +461,7 @@ export class ViewSyncGroup {
     if (state !== null) this.#applyState(viewProcess, state);
     if (this.#mayLeave) this.#leaveIfPossible(viewProcess);
     if (!viewProcess.process.isReady) {
-      const laggingMembers = viewProcess.process.waitingFor.map((p) =>
-        viewProcess.view.members[p]!
-      );
-      this.#endedViews.tick(viewProcess.view, laggingMembers, now);
+      this.#endedViews.tick(viewProcess.view, viewProcess.laggingMembers, now);
     } else this.#endedViews.closeFlushes();
     if (this.#reportQuorumChange(viewProcess, now)) {
       this.#endedViews.contactFormerMembers(viewProcess.view, now);
@@ -467,7 +481,6 @@ export class ViewSyncGroup {
       sendViewMessage: (to, body) => this.#send(view.members[to]!, view.number, body),
     };
     this.#groupNumber = view.group;
-    this.#endedViews.restartReminders(now);
     this.#viewProcess = new ViewProcess(
       view,
       positionOf(this.#self, view.members),
@@ -478,6 +491,7 @@ export class ViewSyncGroup {
       this.#factories,
       now,
     );
+    this.#endedViews.restartReminders(this.#viewProcess.isRelayed, now);
     this.#joinRequests.onViewInstalled(this.#viewProcess);
     if (state === null) this.#options.onTrace?.({ type: "admitted", clock: NaN });
   }
@@ -488,7 +502,13 @@ export class ViewSyncGroup {
     assert(hasStateProvider(successor), "the first member of a view has the group's state");
     this.#endedViews.recordDecision(view.number, successor);
     const nextPosition = positionOf(this.#self, successor.members);
-    if (nextPosition !== -1) this.#endedViews.notifyExcluded(view, successor);
+    if (nextPosition !== -1 && (!viewProcess.isRelayed || nextPosition < MAX_NOTIFIERS)) {
+      this.#endedViews.notifyExcluded(view, successor);
+    }
+    const decision = this.#endedViews.findDecision(view.number - 1);
+    if (!viewProcess.process.isReady && decision !== null) {
+      viewProcess.admissions.recordFailures(decision, successor, now);
+    }
     const isJoiner = successor.joiners.includes(nextPosition);
     if (nextPosition !== -1 && !isJoiner) {
       viewProcess.flush(now);
@@ -601,6 +621,7 @@ export class ViewSyncGroup {
     this.#messages.counts.onExcluded();
     this.#self = { ...this.#self, incarnation: this.#self.incarnation + 1 };
     this.#excludedAt = this.#now;
+    this.#joinClient.reset();
     this.join([...nextMembers, ...formerMembers]);
     this.#outbox.onEvent({ type: "outside" });
   }
@@ -611,7 +632,7 @@ export class ViewSyncGroup {
   ): void {
     if (body.type === "inside") {
       if (viewNumber > 0) this.#joinClient.recordReply(sender, now);
-      this.#joinClient.addContacts(this.#withoutSelf(body.members));
+      this.#joinClient.addContacts(this.#withoutSelf(body.members), now);
     } else if (body.type === "decided") {
       const { successor } = body;
       const position = positionOf(this.#self, successor.members);

@@ -17,7 +17,7 @@ class Scene {
   readonly #inFlight: Frame[][][];
   #now = 0;
 
-  constructor(order: Order, size: number, isReady = true) {
+  constructor(order: Order, size: number, isReady = true, handshake = "direct") {
     const names = NAMES.slice(0, size);
     const members = names.map((name) => ({ name, deliveredBefore: 0, skippedUpTo: 0 }));
     this.#lines = names.map(() => []);
@@ -36,7 +36,14 @@ class Scene {
       };
       const formatter = new TraceFormatter();
       const process = new TracedProcess(
-        { self, size, order, isReady, fragmentBytes: 100, isLocal: true },
+        {
+          self,
+          size,
+          order,
+          handshake: isReady ? "skipped" : handshake,
+          fragmentBytes: 100,
+          isLocal: true,
+        },
         outbox,
         (event) => this.#lines[self].push(formatter.format(event).text),
       );
@@ -82,6 +89,36 @@ Deno.test("the trace shows each hello of the handshake once", () => {
     "handshake (heard from all) from ben reached ada",
     "ada sent handshake (heard from all) to ben",
     "handshake done: everyone has heard from everyone",
+  ]);
+});
+
+Deno.test("the trace shows the announcement that a delivery in a large group waits for", () => {
+  const scene = new Scene("lamport", 3, false, "relayed");
+  const exchange = (p: number, others: number[]) => {
+    for (const q of others) scene.arrive(q, p);
+    for (const q of others) scene.arrive(p, q);
+  };
+  for (const p of [ADA, BEN, CEM]) scene.tick(p);
+  exchange(ADA, [BEN, CEM]);
+  assert.ok(
+    scene.read(BEN).includes(
+      "handshake done: everyone is ready; in this large group, senders relay the acks",
+    ),
+  );
+  scene.read(CEM);
+  scene.multicast(CEM);
+  exchange(CEM, [ADA, BEN]);
+  exchange(CEM, [ADA, BEN]);
+  assert.ok(
+    scene.read(CEM).includes("cem announced to all: all have cem:1, and have reached time 2"),
+  );
+  assert.deepEqual(scene.read(BEN), [
+    "ben received cem:1 t=1; clock max(0, 1) + 1 = 2",
+    "ben sent ack t=2 to cem, for cem:1",
+    "queue [cem:1 t=1]: waiting for ada to reach time 1",
+    "an announcement from cem reached ben: all have cem:1, and have reached time 2",
+    "ben delivered cem:1 t=1: all have it, and have reached time 1",
+    "queue []",
   ]);
 });
 

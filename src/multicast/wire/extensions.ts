@@ -1,0 +1,15 @@
+/**
+ * Datagrams that earlier releases don't know. They start with the run number 0, so those releases
+ * take them for datagrams of another run, and ignore them without a warning.
+ */
+
+export const EXTENSION_RUN = 0;
+
+export const ExtensionKind = {
+  /** A hello that offers to relay acknowledgements. */
+  relayedHello: 10,
+  /** One part of a long membership message. */
+  part: 11,
+  /** Confirms that the sender can reassemble parts. */
+  partsSupported: 12,
+} as const;
