@@ -206,6 +206,7 @@ import "./member/host/backup/backup_client_test.ts";
 import "./member/host/backup/restore_test.ts";
 import "./member/host/channels_test.ts";
 import "./member/host/group_survey_test.ts";
+import "./member/host/long_roster_test.ts";
 import "./member/host/program_member_test.ts";
 import "./member/host/program_output_test.ts";
 import "./member/host/program_streams_test.ts";

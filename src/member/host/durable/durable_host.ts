@@ -13,6 +13,7 @@ import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_
 import type { GroupStats, GroupTraffic } from "../../../multicast/host/group_traffic.ts";
 import { hashNames } from "../../../multicast/protocol/discovery/list_hash.ts";
 import { GroupNetwork, type GroupReceiver } from "../../../multicast/wire/group_network.ts";
+import { isPartDatagram, MessageParts } from "../../../multicast/wire/message_parts.ts";
 import { LivenessMonitor } from "../../../multicast/host/liveness.ts";
 import {
   type AddressOptions,
@@ -92,6 +93,7 @@ export class DurableHost implements DatagramHandler {
   #socket!: DatagramSocket;
   #sender!: EmulatedSender;
   #network!: GroupNetwork;
+  #parts!: MessageParts;
   #carrier: TcpCarrier | undefined;
   #group: DurableGroup | null = null;
   #udpMonitor: UdpMonitor | undefined;
@@ -193,6 +195,7 @@ export class DurableHost implements DatagramHandler {
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
     const group = this.#group;
     if (group === null || replyToProbe(this.#socket, bytes, from)) return;
+    if (isPartDatagram(bytes)) return this.#receivePart(bytes, from);
     try {
       if (!isDurableDatagram(bytes)) {
         return this.#network.receive(bytes, this.#frameReceiver, performance.now());
@@ -255,6 +258,7 @@ export class DurableHost implements DatagramHandler {
       largerDatagrams: true,
       isEmulated: link !== undefined,
     });
+    this.#parts = new MessageParts(pathHints.datagramBytes);
     const carrier = this.#carrier = new TcpCarrier({
       socket: this.#socket,
       authenticator: this.#options.authenticator,
@@ -287,8 +291,7 @@ export class DurableHost implements DatagramHandler {
       {
         open: (...channel) => network.open(...channel),
         close: (channelId) => network.close(channelId),
-        send: (to, message) =>
-          this.#sender.send(this.#addresses.addressOf(to), encodeDurableMessage(message)),
+        send: (to, message) => this.#send(to, message),
         fetch: (to, id, request) =>
           void (isPathProbe(request) ? this.#probe(to, id, request) : this.#fetch(to, id, request)),
         fetchedBytes: () => this.#fetchClient.fetchedBytes,
@@ -318,6 +321,24 @@ export class DurableHost implements DatagramHandler {
     const { roster, status, self, isLearner, view } = this.group;
     const others = this.#addresses.listContacts(roster).filter(({ name }) => name !== self.name);
     return selectAwaited(isLearner ? { ...status, view } : status, others);
+  }
+
+  #send(to: Member, message: DurableMessage): void {
+    const datagrams = this.#parts.split(encodeDurableMessage(message), to, performance.now());
+    for (const datagram of datagrams) this.#sender.send(this.#addresses.addressOf(to), datagram);
+  }
+
+  #receivePart(bytes: Uint8Array, from: Deno.NetAddr): void {
+    const result = this.#parts.receive(bytes);
+    if (result === null) return;
+    if (result === "malformed" || !isDurableDatagram(result.bytes)) {
+      this.#network.malformed++;
+      return;
+    }
+    if (result.confirmation !== null) {
+      this.#sender.send({ host: from.hostname, port: from.port }, result.confirmation);
+    }
+    this.receive(result.bytes, from);
   }
 
   #decode(bytes: Uint8Array): DurableMessage | null {
