@@ -9,13 +9,18 @@ import { rollingUpgrade, startAll, type Upgrade } from "./rolling_upgrade.ts";
 
 const NAMES = ["a", "b", "c"];
 
-export async function upgradeChat(upgrade: Upgrade): Promise<void> {
-  await using chats = Chats.of(...NAMES);
-  using load = new MessageLoad(NAMES, (name) => {
+/** This chat is large even while one member restarts. */
+export function upgradeLargeChat(upgrade: Upgrade): Promise<void> {
+  return upgradeChat(upgrade, [..."abcdefghijklmn"]);
+}
+
+export async function upgradeChat(upgrade: Upgrade, names = NAMES): Promise<void> {
+  await using chats = Chats.of(...names);
+  using load = new MessageLoad(names, (name) => {
     const process = chats.startProcess(name);
     return {
       process,
-      ready: () => inViewOf(process, ...NAMES),
+      ready: () => inViewOf(process, ...names),
       request: (text) => text,
       delivered: () => linesOf(process).map(({ text }) => text),
     };
@@ -36,9 +41,7 @@ export async function upgradeGossip(upgrade: Upgrade): Promise<void> {
       ready: () => process.prints(() => upOf(process).size === others.length),
       request: (text) => `say ${text}`,
       delivered: () => heardBy(process),
-      // A node of 424cdf70 may accept rumors after SIGTERM, and report them as unheard.
-      acknowledged: () =>
-        process.events("ok").length - Number(process.events("summary")[0]?.unheard ?? 0),
+      acknowledged: () => process.events("ok").length,
     };
   });
   await startAll(load.services);

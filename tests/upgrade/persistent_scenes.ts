@@ -44,7 +44,11 @@ function startParticipant(group: ReplicatedGroup, id: string): Endpoint {
   const process = group.startProcess(id, "--exec", "join", "--timeout", `${BOUND_MS}ms`);
   return {
     process,
-    ready: () => Promise.all([process.event("ok"), process.event("connected")]),
+    async ready() {
+      await Promise.all([process.event("ok"), process.event("connected")]);
+      // A participant doesn't get the messages from before its registration.
+      await untilConnected(group);
+    },
     request: (text) => `msend ${text}`,
     delivered: () => process.events("connected").length > 0 ? group.texts(id) : [],
     acknowledged: () => process.events("ok").filter(({ command }) => command === "msend").length,

@@ -45,8 +45,6 @@ export class Service {
   /** Sends SIGTERM, and expects an exit code that the systemd units count as a success. */
   async stop(): Promise<void> {
     const { code, stderr } = await this.#process.stop();
-    // A server of 424cdf70 fails in this way if the signal arrives at the end of a handshake.
-    if (code === 1 && /^mpcomm.*: Bad resource ID$/m.test(stderr)) return;
     assert.ok(code === 0 || code === 143, `${this.name} exited with ${code}: ${stderr}`);
   }
 }

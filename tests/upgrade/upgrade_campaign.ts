@@ -15,7 +15,7 @@ import { NATS_SERVER } from "../persistent/nats_cluster.ts";
 import { useTemporaryStateHome } from "../state_home.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { upgradeDurableMembers, upgradeManagedMembers, upgradeMembers } from "./member_scenes.ts";
-import { upgradeChat, upgradeGossip } from "./node_scenes.ts";
+import { upgradeChat, upgradeGossip, upgradeLargeChat } from "./node_scenes.ts";
 import { upgradePeers } from "./peer_scene.ts";
 import { upgradeCoordinator, upgradeReplicatedCoordinators } from "./persistent_scenes.ts";
 import { upgradeRing } from "./ring_scene.ts";
@@ -30,6 +30,7 @@ const SCENES: Readonly<Record<string, Scene>> = {
   "durable members with a secret": withSecret(upgradeDurableMembers),
   "peers": upgradePeers,
   "chat": upgradeChat,
+  "a chat of 14": upgradeLargeChat,
   "a coordinator on SQLite with a secret": withSecret(upgradeCoordinator),
   "coordinators on NATS": upgradeReplicatedCoordinators,
   "token ring": upgradeRing,
