@@ -132,6 +132,7 @@ export class TracedProcess extends GroupProcess {
     kind: number,
     payload: Uint8Array,
   ): void {
+    this.#reportProgress(); // The segment's frame may have ended a relayed handshake.
     // An order without a clock may deliver immediately. One with a clock must first advance it.
     const { hasClock } = this.#traits;
     if (!hasClock) this.#reportSegment(sender, time, kind, payload);
