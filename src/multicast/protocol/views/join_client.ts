@@ -3,7 +3,6 @@
  * learns of a view that includes it. In a large group it asks fewer; see `join_schedule.ts`.
  */
 
-import { formatAddress } from "../../../base/address.ts";
 import { RetryTimer } from "../../../base/backoff.ts";
 import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
 import { JoinSchedule } from "./join_schedule.ts";
@@ -27,7 +26,7 @@ export class JoinClient {
   #initialCount = 0;
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
   readonly #smallGroupSize: number;
-  /** Whether the contacts have more addresses than a small group has members. */
+  /** Whether the contacts have more names than a small group has members. */
   #isLarge = false;
   #schedule = new JoinSchedule(MAX_RETRY_MS);
 
@@ -115,7 +114,7 @@ export class JoinClient {
     for (const contact of contacts) contactsByKey.getOrInsert(keyOf(contact), contact);
     this.contacts = [...contactsByKey.values()];
     this.#contactKeys = new Set(contactsByKey.keys());
-    this.#isLarge = new Set(contacts.map(formatAddress)).size > this.#smallGroupSize;
+    this.#isLarge = new Set(contacts.map(({ name }) => name)).size > this.#smallGroupSize;
     this.#retryTimer.restart();
   }
 }

@@ -81,7 +81,10 @@ export class JoinSchedule {
     now: Millis,
   ): readonly Member[] {
     if (now - this.#listReceivedAt >= SILENCE_MS) {
-      return this.#isFirstRound ? contacts.slice(0, FIRST_CONTACTS) : contacts;
+      if (!this.#isFirstRound) return contacts;
+      // Of several contacts with one name, the last has probably replaced the others.
+      const latestByName = new Map(contacts.map((contact) => [contact.name, contact]));
+      return [...latestByName.values()].slice(0, FIRST_CONTACTS);
     }
     const responders = this.members.filter((member) => repliedAt(member) > -Infinity);
     const others = now - this.#listChangedAt >= STALL_MS

@@ -175,6 +175,22 @@ Deno.test("joiners that wait are admitted in one view change", () => {
   assert.equal(scene.peers[0].group.view.number, 2);
 });
 
+for (const size of [4, SIZE]) {
+  Deno.test(`a joiner to ${size} members isn't delayed by their dead predecessors`, () => {
+    const scene = new Scene(size, "lamport");
+    const members = scene.peers.map(({ self }) => self);
+    const predecessors = Array.from({ length: 20 }, (_, i) => ({
+      ...members[i % size],
+      id: 100 + i,
+      port: 9000 + i,
+    }));
+    const startedAt = scene.now;
+    scene.add().group.join([...predecessors, ...members]);
+    scene.waitForView(...scene.peers);
+    assert.ok(scene.now - startedAt < 100, `${scene.now - startedAt} ms`);
+  });
+}
+
 Deno.test("a proposal that doesn't get through is withdrawn, and blocks the group ever more rarely", () => {
   const scene = new Scene(SIZE, "lamport");
   const members = [...scene.peers];
