@@ -96,7 +96,7 @@ function messagesIn({ from, bytes }: SentDatagram): number[] {
   const messageOf = (payload: unknown) => (((payload as Uint8Array)[0]! - 31 * from) * 183) & 0xff; // 7 times 183 is 1.
   if (kind === FrameKind.bestEffort) return [messageOf(rest[3])];
   if (kind !== FrameKind.data) return [];
-  const segments = rest[5] as unknown[];
+  const segments = rest.at(-1) as unknown[];
   return segments.flatMap((payload, i) =>
     i % 3 === 2 && segments[i - 1] === SegmentKind.last ? [messageOf(payload)] : []
   );
