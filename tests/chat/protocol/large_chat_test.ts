@@ -15,7 +15,7 @@ function timeLine(chat: VirtualChat, chatters: Chatter[]): number {
   const [sender] = chatters;
   const saidAt = chat.now;
   sender.say("hello");
-  const line = sender.said.at(-1);
+  const line = sender.said.at(-1)!;
   assert.ok(chat.runUntil(() => chatters.every(({ lines }) => lines.includes(line))));
   return chat.now - saidAt;
 }
@@ -31,7 +31,7 @@ Deno.test("a class that starts at once forms its chat without IP fragments", () 
   });
   const names = students(60);
   const chatters = gather(chat, ...names);
-  assert.ok(chatters[0].group.view.number <= 3);
+  assert.ok(chatters[0].group.view!.number <= 3);
   chatters.push(chat.start("latecomer"));
   assert.ok(chat.runUntil(() => isView(chatters, ...names, "latecomer")));
   timeLine(chat, chatters);
@@ -49,13 +49,13 @@ Deno.test("a joiner that never learns of its admission blocks the chat once, and
     return to === joiner.self.port && !isReply ? [] : [1];
   });
   chat.run(5000);
-  const { number } = chatters[0].group.view;
+  const { number } = chatters[0].group.view!;
   for (let i = 0; i < 20; i++) {
     assert.ok(timeLine(chat, chatters) < 20);
     chat.run(1000);
   }
   assert.ok(isView(chatters, ...names));
-  assert.equal(chatters[0].group.view.number, number);
+  assert.equal(chatters[0].group.view!.number, number);
 
   chat.setNetworkModel(() => [1]);
   assert.ok(chat.runUntil(() => isView([...chatters, joiner], ...names, "joiner"), 5000));
@@ -79,13 +79,13 @@ Deno.test("a full chat tells a joiner so, and admits it when a member has left",
   const chat = new VirtualChat({ kind: "open" });
   const names = students(MAX_GROUP_SIZE);
   const chatters = gather(chat, ...names);
-  const { number } = chatters[0].group.view;
+  const { number } = chatters[0].group.view!;
   const joiner = chat.start("joiner");
   chat.run(1500);
   assert.deepEqual(joiner.warnings, [
     "the chat is full: it has 200 members, and admits joiner only when one has left",
   ]);
-  assert.equal(chatters[0].group.view.number, number);
-  chat.kill(chatters.pop());
+  assert.equal(chatters[0].group.view!.number, number);
+  chat.kill(chatters.pop()!);
   assert.ok(chat.runUntil(() => joiner.members.length === MAX_GROUP_SIZE));
 });

@@ -26,7 +26,7 @@ ioTest(
     for (const [i, name] of names.entries()) {
       const directory = cleanup.adopt(DataDirectory.open(`${folder}/${i}`), (open) => open.close());
       // With an emulated link, datagrams on loopback are no longer than on a real network.
-      const options = { name, group: { kind: "static", members }, directory, link: {} };
+      const options = { name, group: { kind: "static" as const, members }, directory, link: {} };
       programs.push(cleanup.use(await TestProgram.start(options)));
     }
     for (const program of programs) await program.untilTogether(...names);

@@ -34,7 +34,7 @@ Deno.test("groups keep what is promised while their sequencers move", () => {
 Deno.test("groups are drawn on both sides of the size limit, and with mixed releases", () => {
   const runs = Array.from({ length: 2000 }, (_, seed) => drawMemberRun(seed));
   for (const size of [12, 13, 15]) assert.ok(runs.some(({ members }) => members === size));
-  assert.ok(runs.some(({ members, releasedRate }) => members > 12 && releasedRate > 0));
+  assert.ok(runs.some(({ members, releasedRate = 0 }) => members > 12 && releasedRate > 0));
 });
 
 MEMBER.testOtherSeeds(effort(10));

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
-import { isPartDatagram, MessageParts } from "../../../src/multicast/wire/message_parts.ts";
+import {
+  isPartDatagram,
+  MessageParts,
+  type Reassembled,
+} from "../../../src/multicast/wire/message_parts.ts";
 import { read } from "./datagram_fixture.ts";
 
 const MAX_BYTES = 124;
@@ -15,11 +19,20 @@ Deno.test("a message that fits a datagram is sent as it is", () => {
 Deno.test("parts are the documented arrays, which earlier releases take for another run", () => {
   const parts = new MessageParts(MAX_BYTES).split(MESSAGE, ADA, 0);
   assert.equal(parts.length, 3);
-  const [, , , token, hash] = decodeValue(parts[0]);
+  const [, , , token, hash] = decodeValue(parts[0]) as unknown[];
   for (const [index, part] of parts.entries()) {
     const bytes = MESSAGE.slice(100 * index, 100 * (index + 1));
-    const fields = decodeValue(part);
-    assert.deepEqual(fields.with(7, [...fields[7]]), [1, 11, 0, token, hash, index, 3, [...bytes]]);
+    const fields = decodeValue(part) as unknown[];
+    assert.deepEqual(fields.with(7, [...fields[7] as Uint8Array]), [
+      1,
+      11,
+      0,
+      token,
+      hash,
+      index,
+      3,
+      [...bytes],
+    ]);
     assert.ok(part.length <= MAX_BYTES && isPartDatagram(part));
     assert.equal(read(part)[0], "other run");
   }
@@ -32,7 +45,7 @@ Deno.test("a repetition fills the gaps that losses have left, in any order", () 
   const [first, second] = sender.split(MESSAGE, ADA, 50);
   assert.equal(receiver.receive(second), null);
   assert.equal(receiver.receive(second), null);
-  assert.deepEqual(receiver.receive(first).bytes, MESSAGE);
+  assert.deepEqual((receiver.receive(first) as Reassembled).bytes, MESSAGE);
 });
 
 Deno.test("a receiver that doesn't confirm the parts also gets the whole message", () => {
@@ -42,7 +55,7 @@ Deno.test("a receiver that doesn't confirm the parts also gets the whole message
   assert.ok(sendsWhole(ADA, 250));
 
   const results = sender.split(MESSAGE, ADA, 300).slice(0, 3).map((part) => receiver.receive(part));
-  assert.equal(sender.receive(results[2].confirmation), null);
+  assert.equal(sender.receive((results[2] as Reassembled).confirmation!), null);
   assert.ok(!sendsWhole(ADA, 5000));
 
   const restarted = { ...ADA, id: 8 };

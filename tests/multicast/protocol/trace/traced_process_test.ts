@@ -17,7 +17,12 @@ class Scene {
   readonly #inFlight: Frame[][][];
   #now = 0;
 
-  constructor(order: Order, size: number, isReady = true, handshake = "direct") {
+  constructor(
+    order: Order,
+    size: number,
+    isReady = true,
+    handshake: "direct" | "relayed" = "direct",
+  ) {
     const names = NAMES.slice(0, size);
     const members = names.map((name) => ({ name, deliveredBefore: 0, skippedUpTo: 0 }));
     this.#lines = names.map(() => []);

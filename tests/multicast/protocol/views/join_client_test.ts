@@ -22,12 +22,12 @@ for (const [what, listOf] of Object.entries(ENDLESS_LISTS)) {
     const client = new JoinClient(memberOf(0), false);
     const [responder, ...initial] = membersFrom(1, 3 * MAX_GROUP_SIZE);
     client.start(initial);
-    client.addContacts([responder]);
+    client.addContacts([responder], 0);
     client.recordReply(responder, 0);
     for (let round = 1; round <= 6; round++) {
       const list = listOf(round);
       client.recordReply(list[0], 0);
-      client.addContacts(list);
+      client.addContacts(list, 0);
       assert.ok([...initial, responder, ...list].every((each) => client.contacts.includes(each)));
       assert.ok(client.contacts.length <= initial.length + 2 * MAX_GROUP_SIZE);
     }

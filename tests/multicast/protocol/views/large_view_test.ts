@@ -21,7 +21,10 @@ function assertSameLogs(scene: Scene, expected: string[]): void {
 }
 
 for (
-  const [order, perMember] of [["lamport", 3], ["fifo", 2], ["causal", 2], ["sequencer", 6]]
+  const [order, perMember] of [["lamport", 3], ["fifo", 2], ["causal", 2], [
+    "sequencer",
+    6,
+  ]] as const
 ) {
   Deno.test(`a lone ${order} message takes at most ${perMember} datagrams for each receiver`, () => {
     const count = countFrames(new Scene(30, order));
@@ -57,10 +60,10 @@ Deno.test("a member that misses the announcement asks the sender for it", () => 
   scene.heal();
   scene.runFor(300);
   assertSameLogs(scene, ["4:1"]);
-  assert.equal(unlucky.group.view.number, 1);
+  assert.equal(unlucky.group.view!.number, 1);
 });
 
-for (const order of ["lamport", "sequencer"]) {
+for (const order of ["lamport", "sequencer"] as const) {
   Deno.test(`the view change settles a ${order} message that only its dead sender has delivered`, () => {
     const scene = new Scene(SIZE, order);
     const [sender, ...others] = scene.peers;
@@ -137,7 +140,7 @@ for (const [changeName, change] of Object.entries(CHANGES)) {
         scene.filter = (from, to, message) => {
           if (from !== coordinator) return filter(from, to, message);
           const isStep = type === "frame"
-            ? message === null && from.group.view.number === 2 && from.group.isReady
+            ? message === null && from.group.view!.number === 2 && from.group.isReady
             : message?.body.type === type;
           if (isStep && sentCount++ === reachedCount) scene.kill(coordinator.id);
           return coordinator.isAlive;
@@ -145,9 +148,9 @@ for (const [changeName, change] of Object.entries(CHANGES)) {
         const members = change(scene).filter((peer) => peer !== coordinator);
         scene.waitForView(...members);
         assert.ok(!coordinator.isAlive);
-        scene.multicast(members.at(-2));
+        scene.multicast(members.at(-2)!);
         scene.runFor(50);
-        for (const { log } of members) assert.deepEqual(log, ["3:1", `${members.at(-2).id}:1`]);
+        for (const { log } of members) assert.deepEqual(log, ["3:1", `${members.at(-2)!.id}:1`]);
       });
     }
   }
@@ -157,11 +160,11 @@ Deno.test("a member that misses the decision is reminded of it", () => {
   const scene = new Scene(SIZE, "lamport");
   scene.drop({ to: scene.peers[9], type: "decided" });
   const members = CHANGES.crash(scene);
-  scene.waitUntil(() => members[0].group.view.number === 2);
+  scene.waitUntil(() => members[0].group.view!.number === 2);
   scene.runFor(20);
   scene.heal();
   scene.waitForView(...members);
-  assert.equal(members[0].group.view.number, 2);
+  assert.equal(members[0].group.view!.number, 2);
 });
 
 Deno.test("joiners that wait are admitted in one view change", () => {
@@ -172,7 +175,7 @@ Deno.test("joiners that wait are admitted in one view change", () => {
     scene.runFor(i === 0 ? 0 : 50);
   }
   scene.waitForView(...scene.peers);
-  assert.equal(scene.peers[0].group.view.number, 2);
+  assert.equal(scene.peers[0].group.view!.number, 2);
 });
 
 for (const size of [4, SIZE]) {
@@ -195,7 +198,10 @@ Deno.test("a proposal that doesn't get through is withdrawn, and blocks the grou
   const scene = new Scene(SIZE, "lamport");
   const members = [...scene.peers];
   // As with earlier releases behind a firewall that drops IP fragments.
-  scene.filter = (_from, _to, message) => !(message?.body.successor?.members.length > SIZE);
+  scene.filter = (_from, _to, message) => {
+    const body = message?.body;
+    return body === undefined || !("successor" in body) || body.successor.members.length <= SIZE;
+  };
   CHANGES.join(scene);
   scene.runFor(35_000);
   let blockedCount = 0;
@@ -267,7 +273,7 @@ Deno.test("a joiner that was slow to start doesn't delay the detection of a late
   const scene = new Scene(SIZE, "lamport");
   CHANGES.join(scene);
   scene.drop({ to: scene.peers.at(-1), type: "decided" });
-  scene.waitUntil(() => scene.peers[0].group.view.number === 2);
+  scene.waitUntil(() => scene.peers[0].group.view!.number === 2);
   scene.runFor(800);
   scene.heal();
   scene.waitForView(...scene.peers);
