@@ -227,6 +227,7 @@ import "./member/protocol/durable/long_queues_test.ts";
 import "./member/protocol/durable/misconfiguration_test.ts";
 import "./member/protocol/durable/nonsense_test.ts";
 import "./member/protocol/durable/replica_comparison_test.ts";
+import "./member/protocol/durable/rollback_test.ts";
 import "./member/protocol/durable/safeguards_test.ts";
 import "./member/protocol/durable/safety/acceptor_test.ts";
 import "./member/protocol/durable/safety/commit_test.ts";

@@ -99,7 +99,7 @@ function describeNextSteps(name: string, others: readonly string[]): string[] {
   if (others.length === 0) return [start];
   return [
     start,
-    `Then delete the old data of ${nameList(others, Infinity)}, and start each with an empty ` +
+    `Then move the old data of ${nameList(others, Infinity)} aside, and start each with an empty ` +
     "directory. Run mpcomm member remove NAME for a member that won't return.",
   ];
 }

@@ -2,6 +2,7 @@
 
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { shellQuote } from "../../os/shell_quote.ts";
 import { formatTable } from "../../text/table.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
@@ -117,6 +118,8 @@ function describeDurableWait({ missingNames, roster, responders }: GroupSurvey):
     }. ` +
       "After a move, update every machines file, and restart the members";
   }
+  const outdated = describeOutdatedDisks(missingNames, responders);
+  if (outdated !== null) return outdated;
   const isRunning = (name: string) =>
     responders.some((other) => other.name === name && other.status.hasVote === true);
   if (missingNames.every(isRunning)) {
@@ -131,6 +134,35 @@ function describeDurableWait({ missingNames, roster, responders }: GroupSurvey):
   return `${advice}. Running without the group's data, and so without a vote: ${
     nameList(emptyNames)
   }`;
+}
+
+/** Explains a wait that starting a majority doesn't end; null if this wait isn't one. */
+function describeOutdatedDisks(
+  missingNames: readonly string[],
+  responders: GroupSurvey["responders"],
+): string | null {
+  const holders = responders.flatMap(({ name, status: { disk, roster, hasVote, position } }) =>
+    disk && roster?.length ? { name, ...disk, hasVote, position: position ?? 0 } : []
+  );
+  const outdatedNames = holders
+    .filter(({ name, isCopy, hasVote }) => isCopy || (!hasVote && missingNames.includes(name)))
+    .map(({ name }) => name);
+  const isStarting = missingNames.every((name) =>
+    holders.some((holder) => holder.name === name && holder.hasVote)
+  );
+  if (outdatedNames.length === 0 || isStarting) return null;
+  const stoppedNames = missingNames.filter((name) => !responders.some((each) => each.name === name));
+  const best = holders.toSorted((a, b) => b.view - a.view || b.position - a.position)[0]!;
+  const condition = stoppedNames.length === 0
+    ? "To go on"
+    : `Start ${nameList(stoppedNames)}. If that is impossible`;
+  return [
+    `The group has no majority, because copied, outdated or new directories don't count: ` +
+    `${nameList(outdatedNames)}.`,
+    `${condition}, stop all members, and run this at ${best.name}, which keeps all that the ` +
+    "running members have:",
+    `  mpcomm member recover ${shellQuote(best.path)}`,
+  ].map(escapeControls).join("\n");
 }
 
 /** Returns a line for the voters and one for the non-voters, if there are any. */

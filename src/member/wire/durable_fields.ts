@@ -52,13 +52,21 @@ export const oneIndex: Check<readonly number[]> = (value, field) => {
 export const member = record<Member>({ id: uint32, incarnation: uint32, name, host, port });
 const members = array(member, MAX_PROCESSES);
 const roster = array(
-  record<RosterEntry>({ name, host, port, diskId: nullable(randomId) }),
+  record<RosterEntry>({
+    name,
+    host,
+    port,
+    diskId: nullable(randomId),
+    absentAfter: optional(count),
+    copyAdmittedIn: optional(uint32),
+  }),
   MAX_PROCESSES,
 );
 
 export const successor = record<DurableSuccessor>({
   members,
   learners: optional(members),
+  copies: optional(array(name, MAX_PROCESSES)),
   roster,
   cut: oneIndex,
   joiners: emptyList,

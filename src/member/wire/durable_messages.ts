@@ -118,7 +118,12 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
       })),
     }),
     addressee: nullable(
-      record<KnownEntry>({ diskId: nullable(randomId), view: viewOrNone, index: count }),
+      record<KnownEntry>({
+        diskId: nullable(randomId),
+        view: viewOrNone,
+        index: count,
+        absentAfter: optional(count),
+      }),
     ),
     replica: optional(record<ReplicaReport>({
       compareAt: count,

@@ -13,7 +13,7 @@ import type {
 /** The fields of a status reply that come from the host rather than the protocol. */
 export type HostStatusFields = Pick<
   StatusReply,
-  "name" | "id" | "title" | "terms" | "position" | "udp"
+  "name" | "id" | "title" | "terms" | "position" | "udp" | "disk"
 >;
 
 /**

@@ -23,6 +23,9 @@ import {
 /** The limit on lists in these messages, which exceeds the size of any view. */
 const MAX_LIST_LENGTH = 4096;
 
+/** The longest path that Windows allows. */
+const MAX_PATH_LENGTH = 32_767;
+
 const name = requireUtf8(text(1, 64));
 const uint32 = integer(0, 2 ** 32 - 1);
 const count = integer(0, Number.MAX_SAFE_INTEGER);
@@ -114,6 +117,8 @@ const REPLIES = {
     roster: optional(array(record<ReportedRosterEntry>(ROSTER_ENTRY), MAX_LIST_LENGTH)),
     /** Whether its disk is the one that votes for its name. Omitted by older members. */
     hasVote: optional(boolean),
+    /** See `DurableGroup.disk`. `path` is the data directory. Omitted by older members. */
+    disk: optional(record({ view: count, isCopy: boolean, path: text(1, MAX_PATH_LENGTH) })),
     /** The voters that follow its view as learners. A learner itself reports no `view`. */
     learners: optional(array(name, MAX_LIST_LENGTH)),
     /** The age of the oldest entry that it has yet to copy. Omitted by older members. */

@@ -1,7 +1,8 @@
 /** `member inspect` and `member recover`, on the directories of real members. */
 
 import assert from "node:assert/strict";
-import { cpSync, existsSync } from "node:fs";
+import { cpSync, existsSync, linkSync } from "node:fs";
+import { shellQuote } from "../../../src/os/shell_quote.ts";
 import { assertRefused, type PrintedEvent, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
@@ -27,6 +28,40 @@ async function runAlone(group: DurableMembers): Promise<string> {
   await crash(a);
   return group.directory("a");
 }
+
+/** Like a snapshot of a stopped machine, this keeps each file's content and, by a link, its inode. */
+function takeSnapshot(path: string): () => void {
+  const files = readFiles(path);
+  Deno.mkdirSync(`${path}.inodes`);
+  for (const name of files.keys()) linkSync(`${path}/${name}`, `${path}.inodes/${name}`);
+  return () => {
+    Deno.removeSync(path, { recursive: true });
+    Deno.renameSync(`${path}.inodes`, path);
+    for (const [name, bytes] of files) Deno.writeFileSync(`${path}/${name}`, bytes);
+  };
+}
+
+ioTest("a member keeps what a reverted majority has lost, and says how to recover it", async () => {
+  await using group = new DurableMembers("abc");
+  await Promise.all((await group.startView("abc")).map(crash));
+  const reverts = [..."ab"].map((name) => takeSnapshot(group.directory(name)));
+  // Without b, c is no learner, which would deliver before it syncs.
+  const old = await group.startView("ac");
+  await put(old[1], "paid");
+  await Promise.all(old.map(crash));
+  for (const revert of reverts) revert();
+  const reverted = await group.startView("ab");
+  await put(reverted[0], "later");
+
+  const c = group.start("c");
+  await c.complaint(/To continue from this member's messages/);
+  await Promise.all([c, ...reverted].map(crash));
+  assert.ok(c.stderr.includes(`mpcomm member recover ${shellQuote(group.directory("c"))} `));
+  assert.equal((await recover(group.directory("c"), "--yes")).code, 0);
+  const [recovered] = await group.startView("c");
+  await untilDelivered(recovered, "paid");
+  assert.deepEqual(delivered(recovered), ["paid"]);
+});
 
 ioTest("a group that has lost half of its disks goes on from the most advanced one", async () => {
   await using group = new DurableMembers("abcd");
@@ -110,7 +145,7 @@ ioTest("a backup of one member restores the group", async () => {
 
   const { code, stdout } = await recover(group.directory("b"), "--yes");
   assert.equal(code, 0);
-  assert.match(stdout, /Start b as usual.*\nThen delete the old data of a,/);
+  assert.match(stdout, /Start b as usual.*\nThen move the old data of a aside,/);
   await group.startView("b");
   await untilDelivered(group.start("a"), "one");
 });

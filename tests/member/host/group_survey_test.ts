@@ -180,6 +180,33 @@ Deno.test("a group isn't advised to recover while the awaited voters answer", as
   assert.match(await describe(false), /waiting for a and b.* member recover/);
 });
 
+Deno.test("a group with outdated directories is told whom to start, or which one to recover", async () => {
+  const roster = ["a1", "b2", "c3"].map((process) => ({ ...target(process), isVoter: true }));
+  const waiting = (process: string, view: number, position: number, changes = {}) =>
+    status(process, {
+      state: "joining",
+      reason: "unreachable",
+      roster,
+      hasVote: true,
+      waitingFor: ["c"],
+      position,
+      disk: { view, isCopy: process === "a1", path: `/my data/${process[0]}` },
+      ...changes,
+    });
+  const describe = async (answers) => describeHealth(await survey("a1 b2 c3", answers, true));
+  assert.match(
+    await describe({ 1: waiting("a1", 3, 9), 2: waiting("b2", 4, 5) }),
+    /don't count: a\.\nStart c\. If .* at b, .*\n {2}mpcomm member recover '\/my data\/b'$/,
+  );
+  assert.match(await describe({ 1: waiting("a1", 4, 9), 2: waiting("b2", 4, 5) }), /data\/a'$/);
+  const replaced = waiting("c3", 4, 5, { hasVote: false });
+  assert.match(
+    await describe({ 1: waiting("a1", 4, 5), 2: waiting("b2", 4, 6), 3: replaced }),
+    /don't count: a and c\.\nTo go on, .* at b, /,
+  );
+  assert.doesNotMatch(await describe({ 2: waiting("b2", 4, 5) }), /my data/);
+});
+
 Deno.test("a lost process can be removed while its successor waits at the same address", async () => {
   const waiting = { waitingFor: ["b"], reason: "unreachable" } as const;
   const answers = {

@@ -46,6 +46,7 @@ import {
   isPathProbe,
 } from "../../protocol/durable/messages.ts";
 import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
+import { shellQuote } from "../../../os/shell_quote.ts";
 import { type DurableStore, StorageError } from "../../protocol/durable/store.ts";
 import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
 import {
@@ -66,7 +67,7 @@ const FETCH_WARNING_MS: Millis = 1000;
 export interface DurableHostOptions extends AddressOptions {
   readonly group: GroupSource & { readonly kind: "static" };
   readonly title?: string | undefined;
-  readonly store: DurableStore;
+  readonly store: DurableStore & { readonly path: string };
   readonly program: DurableProgram;
   readonly failureTimeoutMs: Millis;
   readonly logBytes?: number | undefined;
@@ -278,6 +279,7 @@ export class DurableHost implements DatagramHandler {
       {
         self,
         store,
+        directory: shellQuote(store.path),
         contacts: this.#contacts,
         settingsHash: this.#settingsHash,
         listHash: hashNames(this.#contacts.map((contact) => contact.name)),
@@ -394,10 +396,11 @@ export class DurableHost implements DatagramHandler {
 
   #handleRequest(request: unknown): MemberReply {
     if (this.#group === null) return { type: "error", reason: "it is starting" };
-    const { name, title = null } = this.#options;
+    const { name, title = null, store: { path } } = this.#options;
     const { self: { id }, position } = this.#group;
+    const disk = { ...this.#group.disk, path };
     const udp = this.#socket.status;
-    const hostFields = { name, id, title, terms: this.#settingsHash, position, udp };
+    const hostFields = { name, id, title, terms: this.#settingsHash, position, udp, disk };
     return this.act((group) =>
       handleAdminRequest(decodeMemberRequest(request), hostFields, group, performance.now())
     );

@@ -1,10 +1,11 @@
 /**
- * A small file beside the database that counts its commits. SQLite takes a deleted or shortened
- * write-ahead log for a crash, and an empty file for a new database; a database that is behind its
- * marker exposes both.
+ * A small file beside the database that holds one count. It is written after the commit that it
+ * describes, and never synced, so it is never ahead of an intact database. One that is missing or
+ * torn proves nothing. A directory has two:
  *
- * The marker is written after the commit and never synced, so it is never ahead of an intact
- * database. One that is missing or torn proves nothing.
+ * - One counts the database's commits. SQLite takes a deleted or shortened write-ahead log for a
+ *   crash, and an empty file for a new database; a database that is behind its marker exposes both.
+ * - The other has the group's commit index, which would otherwise cost a second sync per message.
  */
 
 import { readFileSync } from "node:fs";
@@ -14,8 +15,8 @@ import { crc32 } from "node:zlib";
 const COUNT_BYTES = 8;
 export const MARKER_BYTES = 12;
 
-/** Returns the number of commits that the database is known to have had. */
-export function readCommitMarker(path: string): number {
+/** Returns the count; 0 if there is none, or if it was written with another `seed`. */
+export function readCommitMarker(path: string, seed = 0): number {
   let bytes;
   try {
     bytes = readFileSync(path);
@@ -24,7 +25,7 @@ export function readCommitMarker(path: string): number {
     throw error;
   }
   const isValid = bytes.length === MARKER_BYTES &&
-    crc32(bytes.subarray(0, COUNT_BYTES)) === bytes.readUInt32BE(COUNT_BYTES);
+    crc32(bytes.subarray(0, COUNT_BYTES), seed) === bytes.readUInt32BE(COUNT_BYTES);
   return isValid ? bytes.readDoubleBE(0) : 0;
 }
 
@@ -37,9 +38,9 @@ export class CommitMarker {
     this.#file = Deno.openSync(path, { write: true, create: true });
   }
 
-  write(commitCount: number): void {
-    this.#view.setFloat64(0, commitCount);
-    this.#view.setUint32(COUNT_BYTES, crc32(this.#bytes.subarray(0, COUNT_BYTES)));
+  write(count: number, seed = 0): void {
+    this.#view.setFloat64(0, count);
+    this.#view.setUint32(COUNT_BYTES, crc32(this.#bytes.subarray(0, COUNT_BYTES), seed));
     this.#file.seekSync(0, Deno.SeekMode.Start);
     this.#file.writeSync(this.#bytes);
   }

@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { crc32 } from "node:zlib";
 import { syncFolderSync } from "../../../os/durable_file.ts";
 import type { FileLock } from "../../../os/file_lock.ts";
 import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
@@ -11,8 +12,9 @@ import type {
   SnapshotFile,
   SnapshotInfo,
 } from "../../protocol/durable/store.ts";
-import { CommitMarker } from "./commit_marker.ts";
+import { CommitMarker, readCommitMarker } from "./commit_marker.ts";
 import {
+  COMMIT_INDEX_FILE,
   DATABASE_FILE,
   lockDirectory,
   MARKER_FILE,
@@ -34,11 +36,13 @@ export class DataDirectory implements DurableStore {
   readonly #snapshots: SnapshotFiles;
   readonly #fileIdentity: string;
   readonly #walIdentity: string;
+  #commitIndexMarker: CommitMarker | undefined;
   #hasCheckedFiles = false;
   #hasStateChanged = false;
   #hasFailed = false;
 
   readonly isCopy: boolean;
+  readonly commitIndex: number;
 
   /**
    * Creates the directory if necessary, locks it, and verifies all that it holds.
@@ -88,9 +92,17 @@ export class DataDirectory implements DurableStore {
       commitCount,
     );
     this.isCopy = this.#copyDetector.isCopy;
+    const commitIndex = readCommitMarker(join(path, COMMIT_INDEX_FILE), this.#viewChecksum);
+    // A copy of a running member may have a later marker than database.
+    this.commitIndex = Math.min(commitIndex, this.lastIndex);
     syncFolderSync(path);
     this.#fileIdentity = this.#identify(DATABASE_FILE);
     this.#walIdentity = this.#identify(`${DATABASE_FILE}-wal`);
+  }
+
+  /** The absolute path. */
+  get path(): string {
+    return this.#path;
   }
 
   get state(): MemberState | null {
@@ -145,6 +157,13 @@ export class DataDirectory implements DurableStore {
       this.#hasStateChanged = false;
       this.#checkFiles();
       this.#copyDetector.advance(this.#database.commitCount, now);
+    });
+  }
+
+  saveCommitIndex(index: number): void {
+    this.#attempt(() => {
+      this.#commitIndexMarker ??= new CommitMarker(join(this.#path, COMMIT_INDEX_FILE));
+      this.#commitIndexMarker.write(index, this.#viewChecksum);
     });
   }
 
@@ -217,8 +236,14 @@ export class DataDirectory implements DurableStore {
     } finally {
       this.#database.close();
       this.#marker.close();
+      this.#commitIndexMarker?.close();
       this.#lock.release();
     }
+  }
+
+  /** Ties the commit index to its view. In a later view or another group, it counts as missing. */
+  get #viewChecksum(): number {
+    return crc32(`${this.state?.groupId},${this.state?.view?.number}`);
   }
 
   #attempt<Result>(action: () => Result): Result {

@@ -13,6 +13,7 @@ import { Damage } from "./storage_errors.ts";
 
 export const DATABASE_FILE = "member.db";
 export const MARKER_FILE = "member.commits";
+export const COMMIT_INDEX_FILE = "mpcomm-commit-index";
 
 /** The write and read versions in SQLite's header, and their value with a write-ahead log. */
 const VERSIONS_OFFSET = 18;
@@ -58,6 +59,9 @@ export function verifyDirectory(path: string, snapshots: SnapshotFiles): Directo
   }
   const markerBytes = sizeOfRegularFile(path, MARKER_FILE);
   if (markerBytes > MARKER_BYTES) throw foreignFileError(MARKER_FILE);
+  if (sizeOfRegularFile(path, COMMIT_INDEX_FILE) > MARKER_BYTES) {
+    throw foreignFileError(COMMIT_INDEX_FILE);
+  }
   const { commitCount, ...contents } = readDatabase(join(path, DATABASE_FILE));
   if (contents.state?.snapshot) snapshots.verify(contents.state.snapshot);
   const hasSnapshot = snapshots.findPublished();

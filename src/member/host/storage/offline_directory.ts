@@ -19,7 +19,7 @@ import { describeDamage, toStorageError } from "./storage_errors.ts";
 export { UNFINISHED_RESTORE_DAMAGE };
 
 const MEMBER_FILE_PATTERN =
-  /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted)-.+)$/;
+  /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted|commit)-.+)$/;
 
 /** What an intact directory holds, with positions instead of indexes. */
 export interface StoredMember {

@@ -58,6 +58,8 @@ export interface CatchUpContext {
 
 interface PendingFetch {
   readonly provider: Member;
+  /** As of its latest heartbeat. */
+  readonly providerView: number;
   readonly request: FetchRequest;
   readonly sentAt: Millis;
 }
@@ -122,24 +124,27 @@ export class CatchUp {
       this.deadline = learner.fetchAt;
       return;
     }
-    const provider = this.#chooseProvider(isFollowing ? learner.providers : ahead, now);
-    if (provider === undefined) return;
+    const chosen = this.#chooseProvider(isFollowing ? learner.providers : ahead, now);
+    if (chosen === undefined) return;
+    const { from: provider, status: { view: providerView } } = chosen;
     const isSmall = this.#context.hasPathFailed(provider) &&
       reachable.every(({ status }) => status.phase !== "running");
-    this.#pending = { provider, request: this.#nextRequest(provider, isSmall), sentAt: now };
+    const request = this.#nextRequest(provider, isSmall);
+    this.#pending = { provider, providerView, request, sentAt: now };
     this.#timer.start(now);
-    this.#context.fetch(provider, ++this.#requestId, this.#pending.request);
+    this.#context.fetch(provider, ++this.#requestId, request);
   }
 
   /** Handles a reply; null if the request has failed. */
   receive(requestId: number, reply: FetchReply | null, now: Millis): void {
     if (this.#pending === null || requestId !== this.#requestId) return;
-    const { provider, request, sentAt } = this.#pending;
+    const pending = this.#pending;
+    const { provider, sentAt } = pending;
     this.#pending = null;
     this.#fetchBytes = reply !== null && this.#timer.transferMs < TARGET_REPLY_MS
       ? Math.min(2 * this.#fetchBytes, MAX_FETCH_BYTES)
       : Math.max(this.#fetchBytes / 2, MIN_FETCH_BYTES);
-    if (reply !== null && this.#apply(provider, request, reply, now)) return;
+    if (reply !== null && this.#apply(pending, reply, now)) return;
     this.#context.learner()?.handleFailure(provider);
     const mayResume = reply === null && this.#download !== null &&
       ++this.#download.failureCount < MAX_DOWNLOAD_FAILURES;
@@ -168,7 +173,7 @@ export class CatchUp {
    * Otherwise takes a learner's usual one, or else the most advanced one that hasn't just failed.
    * A provider whose path has failed comes last.
    */
-  #chooseProvider(providers: readonly Heartbeat[], now: Millis): Member | undefined {
+  #chooseProvider(providers: readonly Heartbeat[], now: Millis): Heartbeat | undefined {
     const { providerId: failedId = 0, at: failedAt = -Infinity } = this.#lastFailure ?? {};
     const preferredId = this.#context.learner()?.preferredId;
     const scoreOf = ({ from }: Heartbeat) => {
@@ -181,7 +186,7 @@ export class CatchUp {
       scoreOf(b) - scoreOf(a) || b.status.view - a.status.view ||
       b.status.lastIndex - a.status.lastIndex
     );
-    return best?.from.id === failedId && now - failedAt < RETRY_MS ? undefined : best?.from;
+    return best?.from.id === failedId && now - failedAt < RETRY_MS ? undefined : best;
   }
 
   #nextRequest(provider: Member, isSmall: boolean): FetchRequest {
@@ -207,7 +212,8 @@ export class CatchUp {
   }
 
   /** Returns whether the reply was of use. */
-  #apply(provider: Member, request: FetchRequest, reply: FetchReply, now: Millis): boolean {
+  #apply(pending: PendingFetch, reply: FetchReply, now: Millis): boolean {
+    const { provider, providerView, request } = pending;
     this.#mismatch = null;
     if (request.type === "fetch-snapshot") {
       return reply.type === "snapshot-part" && this.#appendPart(reply.bytes);
@@ -220,7 +226,8 @@ export class CatchUp {
         this.#mismatch = { providerId: provider.id, index: reply.index };
         return reply.index < request.after && reply.index >= this.#log.finalIndex;
       case "snapshot":
-        return this.#startDownload(provider, reply.snapshot);
+        // Only a heartbeat shows whether a later view has kept this log's commits.
+        return reply.snapshot.view <= providerView && this.#startDownload(provider, reply.snapshot);
       default:
         return false;
     }
@@ -231,7 +238,7 @@ export class CatchUp {
     const { entries, viewStarts, view, lastIndex } = reply;
     if (view.number < Math.max(log.viewNumber, log.lastView)) return false;
     const isLater = view.number > log.viewNumber;
-    if (view.baseIndex < Math.max(log.baseIndex, isLater ? log.committedIndex : 0)) return false;
+    if (view.baseIndex < Math.max(log.baseIndex, isLater ? log.highestCommitIndex : 0)) return false;
     let index = after;
     for (const entry of entries) {
       const entryView = viewAt(viewStarts, ++index);

@@ -15,6 +15,8 @@ export const DURABLE_COVERAGE_POINTS = {
   behindDecision: new CoveragePoint("a process learned a decision before it had the log for it"),
   copyConfirmed: new CoveragePoint("a copied directory was confirmed"),
   rollbackExposed: new CoveragePoint("a directory was exposed as outdated"),
+  originalOutdated: new CoveragePoint("a directory learned that its copy had run"),
+  lostCommitsNoticed: new CoveragePoint("a member stopped to keep commits that its group had lost"),
   duplicateRefused: new CoveragePoint("a second process of a running voter was refused"),
   removalNoticed: new CoveragePoint("a member found out that its disk had lost its vote"),
   // Slow members.

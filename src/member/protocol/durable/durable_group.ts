@@ -218,7 +218,9 @@ export class DurableGroup {
       },
       warn: (reason) => this.#reporter.warn(reason),
       reportChange: (reason) => program.onEvent({ type: "warning", reason }),
-      refuse: (reason) => this.fail(reason, true),
+      refuse: (reason) => {
+        if (!this.hasLeft) this.fail(reason, true);
+      },
       makeViewChange: factories.makeViewChange,
       planView: factories.planView,
     }, now);
@@ -318,6 +320,12 @@ export class DurableGroup {
 
   get hasVote(): boolean {
     return this.roster.some(({ diskId }) => diskId === this.#log.state.diskId);
+  }
+
+  /** Of two disks, the one with the higher `view`, and then the higher position, is more advanced. */
+  get disk(): { readonly view: number; readonly isCopy: boolean } {
+    const { viewNumber, lastView, state } = this.#log;
+    return { view: Math.max(viewNumber, lastView), isCopy: state.isUnconfirmedCopy };
   }
 
   /** The position of the last entry in this member's log. */

@@ -29,6 +29,8 @@ export class DurableLog {
   #needsSync = false;
   #bytesSinceSnapshot: number;
   #committedIndex = 0;
+  #savedCommitIndex: number;
+  #syncedIndex = 0;
   #unsyncedBytes = 0;
 
   readonly store: DurableStore;
@@ -38,6 +40,9 @@ export class DurableLog {
     this.store = store;
     this.#state = state;
     this.#bytesSinceSnapshot = store.bytesAfter(this.snapshotIndex);
+    // After a power cut, the others' progress is the latest record of the commit index.
+    const { progress } = state;
+    this.#savedCommitIndex = Math.max(store.commitIndex, ...progress.map(({ index }) => index));
     this.update({});
     this.sync();
   }
@@ -72,9 +77,14 @@ export class DurableLog {
     return this.#committedIndex;
   }
 
+  /** Like `committedIndex`, with what this disk's earlier processes knew. */
+  get highestCommitIndex(): number {
+    return Math.max(this.#committedIndex, this.#savedCommitIndex);
+  }
+
   /** The log up to here is known to be part of the group's history for good. */
   get finalIndex(): number {
-    return Math.max(this.#committedIndex, this.snapshotIndex, this.baseIndex);
+    return Math.max(this.highestCommitIndex, this.snapshotIndex, this.baseIndex);
   }
 
   /** Whether the member has no view yet, or entries of a view that it hasn't installed. */
@@ -134,6 +144,7 @@ export class DurableLog {
   commit(index: number): void {
     assert(index <= this.lastIndex, "commit: a committed entry is in the log");
     this.#committedIndex = Math.max(this.#committedIndex, index);
+    this.#saveCommitIndex();
   }
 
   sync(): void {
@@ -141,6 +152,8 @@ export class DurableLog {
     this.store.sync();
     this.#needsSync = false;
     this.#unsyncedBytes = 0;
+    this.#syncedIndex = this.lastIndex;
+    this.#saveCommitIndex();
   }
 
   /** Stores a view in one transaction with its history, which must be in the log. */
@@ -148,7 +161,7 @@ export class DurableLog {
     assert(view.baseIndex <= this.lastIndex, "completeness: a view needs its history");
     assert(view.number > this.viewNumber, "one successor: the numbers of stored views increase");
     assert(
-      view.baseIndex >= Math.max(this.baseIndex, this.#committedIndex),
+      view.baseIndex >= Math.max(this.baseIndex, this.highestCommitIndex),
       "completeness: a view's history has all that earlier views have committed",
     );
     const { diskId, hasBeenVoter, progress } = this.#state;
@@ -200,5 +213,13 @@ export class DurableLog {
     const oldestNeeded = viewStarts.findLastIndex((start) => start.index < store.firstIndex);
     this.update({ viewStarts: viewStarts.slice(Math.max(0, oldestNeeded)) });
     return hasMore;
+  }
+
+  /** A learner knows of commits before it has synced the entries. */
+  #saveCommitIndex(): void {
+    const index = Math.min(this.#committedIndex, this.#syncedIndex);
+    if (index <= this.#savedCommitIndex) return;
+    this.#savedCommitIndex = index;
+    this.store.saveCommitIndex(index);
   }
 }

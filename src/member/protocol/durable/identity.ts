@@ -1,6 +1,6 @@
 /**
- * Which disk and which group a process speaks for: the first start, joining a group, and
- * the checks that keep a disk from voting once it has forgotten what it had acknowledged.
+ * Which disk and which group a process speaks for: the first start, joining a group, and losing
+ * the vote.
  */
 
 import { formatAddress } from "../../../base/address.ts";
@@ -8,6 +8,9 @@ import type { DurableLog } from "./durable_log.ts";
 import { type Heartbeat, type KnownEntry, NO_VIEW } from "./messages.ts";
 import { addressIn, type DurableView, isMajority, votersOf } from "./roster.ts";
 import { type DurableStore, type MemberState, NO_VOTE } from "./store.ts";
+
+export const COMPARE_ADVICE =
+  "compare the directories with mpcomm member inspect before you empty one";
 
 /** Returns the state with which a process starts. `newDiskId` is used if the store is empty. */
 export function startingState(store: DurableStore, name: string, newDiskId: string): MemberState {
@@ -49,20 +52,20 @@ export function invitesEmptyDisk(
 }
 
 /** Returns what this member knows about the voter or non-voter with this name. */
-export function describeEntry({ view, progress }: MemberState, name: string): KnownEntry | null {
+export function describeEntry(log: DurableLog, name: string): KnownEntry | null {
+  const { highestCommitIndex, state: { view, progress } } = log;
   const entry = view?.roster.find((each) => each.name === name);
-  if (entry === undefined) return null;
-  return progress.find(({ diskId }) => diskId === entry.diskId) ??
-    { diskId: entry.diskId, view: NO_VIEW, index: 0 };
+  if (view === null || entry === undefined) return null;
+  const { diskId, absentAfter } = entry;
+  if (highestCommitIndex > view.baseIndex && view.members.some((each) => each.name === name)) {
+    return { diskId, view: view.number, index: highestCommitIndex };
+  }
+  const known = progress.find((disk) => disk.diskId === diskId) ??
+    { diskId, view: NO_VIEW, index: 0 };
+  return absentAfter === undefined ? known : { ...known, absentAfter };
 }
 
-/** Whether the sender has seen this disk store more than it holds now. */
-export function provesRollback({ addressee }: Heartbeat, log: DurableLog): boolean {
-  return addressee?.diskId === log.state.diskId &&
-    (addressee.view > log.viewNumber || addressee.index > log.lastIndex);
-}
-
-/** Returns why this process can't be in one group with the sender; null if it can. */
+/** Returns why the sender isn't in this process's group; null if it is. */
 export function findConflict(
   heartbeat: Heartbeat,
   state: MemberState,
@@ -70,25 +73,9 @@ export function findConflict(
 ): string | null {
   const { settingsHash, status: { groupId } } = heartbeat;
   if (settingsHash !== ownSettingsHash) return "it has another --group";
-  const advice = "compare the directories with mpcomm member inspect before you empty one";
-  if (state.groupId !== null && groupId !== null && groupId !== state.groupId) {
-    return `its data directory belongs to another group, as after member recover or restore; ${advice}`;
-  }
-  return provesFork(heartbeat, state)
-    ? `its history differs from this member's, because a disk was rolled back; ${advice}`
-    : null;
-}
-
-/**
- * Whether the sender has another view under the same number. That takes a disk that was rolled back
- * unnoticed. Logs are compared by view numbers, so the two histories would otherwise pass for one.
- */
-function provesFork({ status, lineage }: Heartbeat, { view }: MemberState): boolean {
-  if (view === null) return false;
-  const commonView = Math.min(view.number, status.view);
-  const ownHash = view.lineage[view.number - commonView];
-  const otherHash = lineage[status.view - commonView];
-  return ownHash !== undefined && otherHash !== undefined && ownHash !== otherHash;
+  if (state.groupId === null || groupId === null || groupId === state.groupId) return null;
+  return "its data directory belongs to another group, as after member recover or restore; " +
+    COMPARE_ADVICE;
 }
 
 /** Whether the sender's group runs with a roster in which this disk has lost its vote. */

@@ -28,7 +28,6 @@ import {
   invitesEmptyDisk,
   mayHaveOutdatedRoster,
   provesRemoval,
-  provesRollback,
 } from "./identity.ts";
 import {
   type DurableMessage,
@@ -44,10 +43,18 @@ import {
 import { PathProber } from "./path_prober.ts";
 import { LISTEN_MS, MAX_HEARTBEAT_MS, Peers, type PeersContext } from "./peers.ts";
 import {
+  describeLostCommits,
+  findFork,
+  hasCopyRun,
+  provesLostCommits,
+  provesRollback,
+} from "./rollback.ts";
+import {
   applyChange,
   type DurableSuccessor,
   type DurableView,
   isApplied,
+  isSameSuccessor,
   learnersOf,
   MAX_ROSTER_SIZE,
   nextView,
@@ -55,8 +62,7 @@ import {
   type RosterChange,
   votersOf,
 } from "./roster.ts";
-import { LACKS_COMMITS, RosterViewChange } from "./roster_view_change.ts";
-import { NO_VOTE } from "./store.ts";
+import { RosterViewChange } from "./roster_view_change.ts";
 import {
   type Candidate,
   includes,
@@ -78,7 +84,12 @@ const CHANGE_TTL_MS: Millis = 5000;
 /** A moved member warns once nobody has answered it for this long, plus the failure timeout. */
 const MOVE_WARNING_MS: Millis = 1000;
 
+const COPY_NEEDS = "this member needs a majority of the others, or everybody in the machines " +
+  "file, which must be complete";
+
 export interface MembershipOptions {
+  /** The data directory as a word of a shell command, for advice to the operator. */
+  readonly directory: string;
   /** The entries of the members file, including this member's. */
   readonly contacts: readonly Contact[];
   /** See `Heartbeat`. */
@@ -195,10 +206,7 @@ export class Membership {
           "machines file runs with an empty data directory",
       );
     } else if (isUnconfirmedCopy) {
-      context.warn(
-        "the data directory has been copied, moved or restored: this member needs a majority of " +
-          "the others, or everybody in the machines file, which must be complete",
-      );
+      context.warn(`the data directory has been copied, moved or restored: ${COPY_NEEDS}`);
     }
   }
 
@@ -277,11 +285,14 @@ export class Membership {
     const { from, toName, status } = heartbeat;
     const log = this.#log;
     if (from.id === this.#self.id || toName !== this.#self.name) return;
-    const conflict = findConflict(heartbeat, log.state, this.#options.settingsHash);
+    const { settingsHash, directory } = this.#options;
+    const conflict = findConflict(heartbeat, log.state, settingsHash) ??
+      findFork(heartbeat, log, this.#hasBeenMember, directory);
     if (conflict !== null) {
       this.peers.forget(from.id);
       return this.#context.warn(`${from.name} at ${formatAddress(from)} is ignored: ${conflict}`);
     }
+    if (provesLostCommits(heartbeat, log)) return this.#stopToKeepData();
     if (!this.peers.record(heartbeat, now)) return;
     this.wake();
     if (!this.peers.isAdmitted(from)) this.peers.update(now);
@@ -308,7 +319,7 @@ export class Membership {
     if (!this.peers.isAdmitted(sender.from)) return;
     // That heartbeat had no effect if it arrived before the sender's admission.
     if (provesRollback(sender, this.#log) && !this.#log.state.isUnconfirmedCopy) return;
-    if (body.type === "decided") this.#decision = body.successor as DurableSuccessor;
+    if (body.type === "decided") this.#learnDecision(body.successor as DurableSuccessor);
     else if (this.#mayVote) {
       this.#observe(this.#plan());
       this.#viewChange!.receive(sender.status.diskId, message, now);
@@ -501,7 +512,7 @@ export class Membership {
     }
     const serial = ++this.#serial;
     for (const { to, refusal } of recipients) {
-      const addressee = describeEntry(state, to.name);
+      const addressee = describeEntry(this.#log, to.name);
       this.#context.send(to, {
         type: "heartbeat",
         from: this.#self,
@@ -535,25 +546,29 @@ export class Membership {
     }
   }
 
-  /** The disk may have forgotten votes, so it gives up its identity. Its log is still of use. */
-  #handleRollback({ from: { name: witness }, status }: Heartbeat): void {
-    // A known copy is harmless, and a stopped group may need it for a quorum of all voters.
-    if (this.#log.state.isUnconfirmedCopy && status.phase !== "running") return;
+  /** The disk may have forgotten votes and entries, so it counts as a copy. */
+  #handleRollback({ from: { name: witness } }: Heartbeat): void {
+    if (this.#log.state.isUnconfirmedCopy) return;
+    DURABLE_COVERAGE_POINTS.rollbackExposed.hit();
+    // A proposal that it has accepted may come from the logs of reverted disks alone.
+    const vote = { ...this.#log.state.vote, accepted: null };
+    this.#log.update({ isUnconfirmedCopy: true, vote });
+    this.#log.sync();
+    const finding = `the data directory is older than ${witness} has seen it`;
     if (this.#hasBeenMember) {
       return this.#context.refuse(
-        `${witness} has seen another process use a copy of this member's data directory`,
+        `${finding}: the running machine was reverted, or another process uses a copy of the ` +
+          "directory. Stop any such process, and restart this member",
       );
     }
-    this.#context.warn(
-      `the data directory is older than ${witness} has seen it, as after restoring a backup: this ` +
-        "member votes again once it has caught up with a majority of the others",
-    );
-    DURABLE_COVERAGE_POINTS.rollbackExposed.hit();
-    assert(this.#isOutsideView, "disk identity: a disk keeps its ID while it takes part in a view");
-    const diskId = this.#options.randomId();
-    this.#log.update({ diskId, vote: NO_VOTE, hasBeenVoter: false, isUnconfirmedCopy: false });
-    this.#log.sync();
+    this.#context.warn(`${finding}, as after reverting to a snapshot: ${COPY_NEEDS}`);
     this.#resetViewChange();
+  }
+
+  /** If this member kept running, the others' next snapshot would replace its messages. */
+  #stopToKeepData(): void {
+    DURABLE_COVERAGE_POINTS.lostCommitsNoticed.hit();
+    this.#context.refuse(describeLostCommits(this.#log, this.#options.directory));
   }
 
   #handleRefusal(heartbeat: Heartbeat): void {
@@ -577,7 +592,7 @@ export class Membership {
     if (!status.hears.includes(this.#self.id)) return;
     this.#reportedCopies.set(from.name, from.id);
     this.#context.reportChange(
-      `${from.name} at ${formatAddress(from)} uses a copy of its data directory`,
+      `${from.name} at ${formatAddress(from)} uses a copy of its data directory, or an outdated one`,
     );
   }
 
@@ -654,12 +669,19 @@ export class Membership {
     const isSlow = includes(learnersOf(plan ?? {}), this.#self);
     this.#observe(plan);
     viewChange.tick(isOver && !awaitsFounders && !isSlow, now);
-    if (viewChange.decision === null || this.#decision !== null) return;
-    this.#decision = viewChange.decision;
+    if (viewChange.decision === null) return;
+    const wasKnown = this.#decision !== null;
+    this.#learnDecision(viewChange.decision);
+    if (wasKnown) return;
     // Store the view first: this voter's acceptance counts towards the decision.
     this.#installDecision(viewChange.decision, now);
     const body: PaxosBody = { type: "decided", successor: viewChange.decision };
     for (const { from } of reachable) this.#sendPaxos(from, view.number, body);
+  }
+
+  #learnDecision(successor: DurableSuccessor): void {
+    this.#decision ??= successor;
+    assert(isSameSuccessor(this.#decision, successor), "one successor: a view has one decision");
   }
 
   /** Installs the next view if the log reaches the cut. Otherwise this process catches up first. */
@@ -670,13 +692,7 @@ export class Membership {
     if (log.isCopying || log.lastIndex < view.baseIndex) {
       return DURABLE_COVERAGE_POINTS.behindDecision.hit();
     }
-    if (view.baseIndex < log.finalIndex) {
-      // If this member kept running, the others' next snapshot would replace those messages.
-      return this.#context.refuse(
-        `this member stops to keep its data, because the group has decided view ${view.number}: ` +
-          LACKS_COMMITS,
-      );
-    }
+    if (view.baseIndex < log.finalIndex) return this.#stopToKeepData();
     assert(this.#isOutsideView, "freeze: a view has ended before its log is cut");
     log.truncate(view.baseIndex);
     assert(log.lastIndex === view.baseIndex, "log matching: a new view starts at its cut");
@@ -689,6 +705,10 @@ export class Membership {
       // The view is younger than this process, so the disk can't have forgotten anything about it.
       DURABLE_COVERAGE_POINTS.copyConfirmed.hit();
       this.#log.update({ isUnconfirmedCopy: false });
+    } else if (!isMember && !this.#log.state.isUnconfirmedCopy && hasCopyRun(view, this.#log)) {
+      DURABLE_COVERAGE_POINTS.originalOutdated.hit();
+      this.#log.update({ isUnconfirmedCopy: true });
+      this.#context.warn(`a copy of the data directory has run in the meantime: ${COPY_NEEDS}`);
     }
     const changes = describeVoterChanges(this.#log.state.view ?? view, view);
     if (this.#context.learner() !== null) this.#context.stopView(); // It may have copied this view.
@@ -723,7 +743,7 @@ export class Membership {
       processId: this.#self.id,
       freeze: () => this.#context.stopView(),
       send: (to, body) => this.#sendPaxos(to, view!.number, body),
-      warn: (reason) => this.#context.warn(reason),
+      onLostCommits: () => this.#stopToKeepData(),
     });
   }
 

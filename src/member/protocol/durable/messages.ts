@@ -70,6 +70,8 @@ export interface KnownEntry {
   readonly diskId: string | null;
   readonly view: number;
   readonly index: number;
+  /** See `RosterEntry`. */
+  readonly absentAfter?: number | undefined;
 }
 
 /** The digest of a program's state after the entry at `index`. */

@@ -144,16 +144,15 @@ export class ReadBarrier {
     if (this.#readableCount > before) this.#context.onReadable(this.#readableCount);
   }
 
-  /** Returns how many answers rule out a later view. */
-  protected quorumSize({ roster }: DurableView): number {
-    return majorityOf(roster);
-  }
-
   #confirmIfAnswered(view: DurableView): void {
     const answers = [...this.#answers.values()].sort((a, b) => b.count - a.count);
-    const count = answers[this.quorumSize(view) - 1]?.count ?? 0;
+    const count = answers[majorityOf(view.roster) - 1]?.count ?? 0;
     if (count <= this.#confirmedCount) return;
     const quorum = [...this.#answers].filter(([, answer]) => answer.count >= count);
+    assert(
+      isMajority(quorum.length, view.roster),
+      "read index: a majority of the voters has confirmed the view",
+    );
     this.#quorumIds = quorum.map(([id]) => id);
     this.#confirm({ count, index: Math.min(...quorum.map(([, { index }]) => index)) });
   }

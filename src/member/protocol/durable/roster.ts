@@ -15,8 +15,8 @@ import type { Member, Successor } from "../../../multicast/protocol/views/view.t
 /** Every process sends heartbeats to every other, and a proposal must fit into a few packets. */
 export const MAX_ROSTER_SIZE = 15;
 
-/** A fork is noticed between members that are fewer than this many views apart. */
-const LINEAGE_LENGTH = 32;
+/** Members can compare their histories if they are fewer than this many views apart. */
+export const LINEAGE_LENGTH = 32;
 
 export interface RosterEntry {
   readonly name: string;
@@ -25,6 +25,13 @@ export interface RosterEntry {
   readonly port: number;
   /** The ID of the voter's data directory; null for a non-voter. */
   readonly diskId: string | null;
+  /**
+   * Set while the voter takes no part in the view: it has taken part in no commit after this index.
+   * If it knows of one, the group has lost that commit. Earlier releases drop this field and the next.
+   */
+  readonly absentAfter?: number | undefined;
+  /** The latest view that has admitted a copy of the disk, which makes the original outdated. */
+  readonly copyAdmittedIn?: number | undefined;
 }
 
 export type Roster = readonly RosterEntry[];
@@ -56,11 +63,20 @@ export interface DurableView {
 /** The decision of a view change. `cut` has one element: the next view's `baseIndex`. */
 export interface DurableSuccessor extends Successor, Pick<DurableView, "learners"> {
   readonly roster: Roster;
+  /** The names of the members and learners that are unconfirmed copies. Omitted if there are none. */
+  readonly copies?: readonly string[] | undefined;
+}
+
+/** Earlier releases drop the optional fields of a proposal that they repeat. */
+export function isSameSuccessor(a: DurableSuccessor, b: DurableSuccessor): boolean {
+  const summarize = ({ members, roster, cut }: DurableSuccessor) =>
+    JSON.stringify([members.map(({ id }) => id), roster.map(({ diskId }) => diskId), cut]);
+  return summarize(a) === summarize(b);
 }
 
 export function nextView(
   view: DurableView,
-  { members, learners = [], roster, cut }: DurableSuccessor,
+  { members, learners = [], copies = [], roster, cut }: DurableSuccessor,
 ): DurableView {
   const baseIndex = cut[0]!;
   const summary = [view.lineage[0], baseIndex, ...members.map(({ id }) => id)].join();
@@ -68,13 +84,25 @@ export function nextView(
     0,
     LINEAGE_LENGTH,
   );
-  const entries = roster.map((entry) => {
-    const { host, port } = [...members, ...learners].find(({ name }) => name === entry.name) ??
-      addressIn(view, entry);
-    return { ...entry, host, port };
+  const number = view.number + 1;
+  const entries = roster.map((entry): RosterEntry => {
+    const { name, diskId } = entry;
+    const participant = [...members, ...learners].find((each) => each.name === name);
+    const { host, port } = participant ?? addressIn(view, entry);
+    if (diskId === null) return { name, host, port, diskId };
+    const previous = view.roster.find((each) => each.diskId === diskId);
+    const copyAdmittedIn = copies.includes(name) ? number : previous?.copyAdmittedIn;
+    return {
+      name,
+      host,
+      port,
+      diskId,
+      ...participant === undefined && { absentAfter: previous?.absentAfter ?? baseIndex },
+      ...copyAdmittedIn !== undefined && { copyAdmittedIn },
+    };
   });
-  const { number, recoveries } = view;
-  const next = { number: number + 1, members, roster: entries, baseIndex, recoveries, lineage };
+  const { recoveries } = view;
+  const next = { number, members, roster: entries, baseIndex, recoveries, lineage };
   return learners.length > 0 ? { ...next, learners } : next;
 }
 

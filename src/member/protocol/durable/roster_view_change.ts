@@ -38,16 +38,14 @@ import {
 import type { Vote } from "./store.ts";
 import { type Candidate, isInStep, type ViewPlan } from "./view_plan.ts";
 
-/** Ends the message about a proposal or a decision that no quorum of intact disks can produce. */
-export const LACKS_COMMITS = "it lacks committed messages, as after a disk was rolled back";
-
 export interface RosterViewChangeContext {
   readonly log: DurableLog;
   readonly processId: number;
   /** Stops ordering and acknowledging in the view, for good. */
   freeze(): void;
   send(to: Member, body: PaxosBody): void;
-  warn(reason: string): void;
+  /** Called for a proposal that no quorum of intact disks can produce. */
+  onLostCommits(): void;
 }
 
 /** What this process currently knows about the group. */
@@ -222,10 +220,10 @@ export class RosterViewChange {
   }
 
   #mayAccept(cut: number): boolean {
-    const { log, warn } = this.#context;
+    const { log, onLostCommits } = this.#context;
     // A process outside a running view always copies from the most advanced one.
     if (cut >= log.finalIndex) return cut <= log.lastIndex;
-    warn(`a proposal for view ${this.#view.number + 1} is refused: ${LACKS_COMMITS}`);
+    onLostCommits();
     return false;
   }
 
@@ -233,6 +231,11 @@ export class RosterViewChange {
     assert(
       isMajority(promises.size, this.#view.roster),
       "completeness: the cut is chosen from the promises of a majority",
+    );
+    const copyCount = [...promises.keys()].filter((p) => this.#paxos.copies.has(p)).length;
+    assert(
+      isRosterQuorum(promises.size, copyCount, this.#view.roster),
+      "disk identity: copies complete no majority",
     );
     if (this.#plan === null) return null;
     const cut = this.chooseCut([...promises.values()].map(({ held }) => held[0]!));

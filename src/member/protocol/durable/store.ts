@@ -67,7 +67,10 @@ export interface MemberState {
   readonly vote: Vote;
   /** Whether a stored view has listed this disk as a voter. */
   readonly hasBeenVoter: boolean;
-  /** Whether the directory is a copy, and hasn't been a member of a view since it was made. */
+  /**
+   * Whether the directory is a copy, or has turned out to be outdated, and hasn't taken part in a
+   * view since.
+   */
   readonly isUnconfirmedCopy: boolean;
   /** The views of the log's entries, and of the entry before the first; oldest first. */
   readonly viewStarts: readonly ViewStart[];
@@ -107,6 +110,8 @@ export interface DurableStore {
   readonly state: MemberState | null;
   /** Whether the files were copied or restored since a member last synced them. */
   readonly isCopy: boolean;
+  /** What an earlier process has passed to `saveCommitIndex` in the stored view; 0 if it is lost. */
+  readonly commitIndex: number;
   /** The log holds the entries `firstIndex` to `lastIndex`: 1 and 0 in a new directory. */
   readonly firstIndex: number;
   readonly lastIndex: number;
@@ -131,6 +136,11 @@ export interface DurableStore {
   /** Removes all entries. The next one gets `index + 1`. */
   reset(index: number): void;
   sync(): void;
+  /**
+   * Records that the synced entries up to `index` are committed. That costs no sync, so it survives
+   * the process, but maybe not a power cut.
+   */
+  saveCommitIndex(index: number): void;
 
   /**
    * Returns part of a published snapshot: at least one byte, and about `maxBytes` at most. `offset`

@@ -19,10 +19,11 @@ export interface Candidate {
   readonly status: ProcessStatus;
 }
 
+/** See `DurableSuccessor`. */
 export interface ViewPlan {
   readonly members: readonly Member[];
-  /** See `DurableView`. */
   readonly learners?: readonly Member[];
+  readonly copies?: readonly string[];
   readonly roster: Roster;
 }
 
@@ -45,7 +46,11 @@ export function planView(view: DurableView, processes: readonly Candidate[]): Vi
   if (plan === null) return null;
   assert(isMajority(plan.members.length, plan.roster), "majority: a view has most voters");
   assert(countChanges(view.roster, plan.roster) <= 1, "majority: a view changes one name at most");
-  return plan;
+  const participants = [...plan.members, ...learnersOf(plan)];
+  const copies = processes
+    .filter(({ from, status }) => status.isUnconfirmedCopy && includes(participants, from))
+    .map(({ from }) => from.name);
+  return copies.length > 0 ? { ...plan, copies } : plan;
 }
 
 /** Returns the number of names whose entries differ. An unchanged entry is the same object. */

@@ -289,9 +289,10 @@ class CutEntriesKept extends Membership {
   }
 }
 
+/** Takes one voter for the whole roster. */
 class ReadWithoutQuorum extends ReadBarrier {
-  protected override quorumSize(): number {
-    return 1;
+  override startView(view: DurableView, active: ActiveView | null): void {
+    super.startView({ ...view, roster: votersOf(view.roster).slice(0, 1) }, active);
   }
 }
 

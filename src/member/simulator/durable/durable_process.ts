@@ -35,13 +35,13 @@ import {
   type PaxosBody,
   type PaxosMessage,
 } from "../../protocol/durable/messages.ts";
+import { KEEPS_ITS_DATA } from "../../protocol/durable/rollback.ts";
 import {
   type DurableView,
   learnersOf,
   type Roster,
   votersOf,
 } from "../../protocol/durable/roster.ts";
-import { LACKS_COMMITS } from "../../protocol/durable/roster_view_change.ts";
 import { type MemberState, StorageError, type Vote } from "../../protocol/durable/store.ts";
 import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
 import {
@@ -294,7 +294,6 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         this.#failure = { reason: event.reason, isPermanent: event.isPermanent === true };
         return this.#recordRefusedCut(event.reason);
       case "warning":
-        this.#recordRefusedCut(event.reason);
         return world.note(`warns: ${event.reason}`, this.number);
       case "waiting":
       case "blocked":
@@ -431,6 +430,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const options = {
       self: { ...contact, id: this.id },
       store: this.store,
+      directory: `data/${contact.name}`,
       contacts,
       settingsHash: SETTINGS_HASH,
       listHash: hashNames(contacts.map(({ name }) => name)),
@@ -504,7 +504,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   }
 
   #recordRefusedCut(reason: string): void {
-    if (!reason.endsWith(LACKS_COMMITS)) return;
+    if (!reason.startsWith(KEEPS_ITS_DATA)) return;
     this.#world.record({ event: "cut-refused", process: this.number });
   }
 

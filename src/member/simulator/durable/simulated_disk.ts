@@ -61,6 +61,8 @@ export class SimulatedDisk {
   sentinels = new SimulatedSentinels();
   /** The number of the last commit whose sync has returned. */
   completedCommit = 0;
+  /** The commit index, and the group and the view that it is for. It is never synced. */
+  commitMarker: { readonly index: number; readonly key: string } | null = null;
   /** Whether a power cut may have undone the renames that followed the last commits. */
   hasLostPower = false;
   isFull = false;
@@ -103,6 +105,7 @@ export class SimulatedDisk {
     if (this.cached !== this.synced) this.#counts.lostWrites++;
     this.cached = this.synced;
     this.sentinels.losePower();
+    this.commitMarker = null;
     this.hasLostPower = true;
     for (const name of this.files.keys()) {
       if (this.#syncedFiles.has(name) || random.chance(0.3)) continue;
@@ -135,11 +138,20 @@ export class SimulatedDisk {
     const copy = new SimulatedDisk(this.#random, this.#counts);
     copy.cached = copy.synced = { ...this.synced, isCopy: this.synced.state !== null };
     copy.files = new Map(this.files);
+    copy.commitMarker = this.commitMarker;
     this.sentinels.copyTo(copy.sentinels);
     copy.syncFolder();
     for (const bytes of this.#damaged) copy.#damaged.add(bytes);
     copy.isRestored = true;
     return copy;
+  }
+
+  /** Returns a copy below the file system, like a virtual machine's snapshot. No member can tell. */
+  clone(): SimulatedDisk {
+    const clone = this.copy();
+    clone.cached = clone.synced = this.synced;
+    clone.sentinels = this.sentinels.clone();
+    return clone;
   }
 
   /**
@@ -177,6 +189,7 @@ export class SimulatedStore implements DurableStore {
   readonly #prepared = new Map<"download" | "program", Uint8Array>();
 
   readonly isCopy: boolean;
+  readonly commitIndex: number;
   state: MemberState | null;
   firstIndex: number;
   hasUnsyncedChanges = false;
@@ -192,6 +205,7 @@ export class SimulatedStore implements DurableStore {
     disk.sentinels.sync();
     this.state = disk.cached.state;
     this.firstIndex = disk.cached.firstIndex;
+    this.commitIndex = disk.commitMarker?.key === this.#viewKey ? disk.commitMarker.index : 0;
   }
 
   get lastIndex(): number {
@@ -266,6 +280,10 @@ export class SimulatedStore implements DurableStore {
     this.#observer.onSynced(previous, this.state!);
   }
 
+  saveCommitIndex(index: number): void {
+    this.#disk.commitMarker = { index, key: this.#viewKey };
+  }
+
   /** The first half of a sync. */
   writeToCache(): void {
     if (!this.hasUnsyncedChanges || this.#disk.isFull) return;
@@ -330,6 +348,10 @@ export class SimulatedStore implements DurableStore {
   keepSnapshots(snapshots: readonly SnapshotInfo[]): void {
     const names = snapshots.map(fileName);
     this.#disk.files = new Map([...this.#disk.files].filter(([name]) => names.includes(name)));
+  }
+
+  get #viewKey(): string {
+    return `${this.state?.groupId} ${this.state?.view?.number}`;
   }
 
   #requireSpace(): void {

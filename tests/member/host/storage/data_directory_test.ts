@@ -295,3 +295,27 @@ ioTest("no checkpoint delays a view change, or the first write after it", async 
   assert.ok(isCheckpointed());
   await directory.close();
 });
+
+ioTest("the commit index survives the process, but only in its group and its view", async () => {
+  using folder = new TemporaryFolder();
+  const view = { number: 1, members: [], roster: [], baseIndex: 0, recoveries: [], lineage: [] };
+  const state = { ...STATE, groupId: "1".repeat(32), view };
+  const reopen = async (changes: Partial<MemberState>, index = 2) => {
+    const directory = DataDirectory.open(`${folder}`);
+    directory.saveState(state);
+    directory.reset(0);
+    for (let i = 0; i < 3; i++) directory.append(bytesOf(i, 20));
+    directory.sync();
+    directory.saveCommitIndex(index);
+    directory.saveState({ ...state, ...changes });
+    directory.sync();
+    await directory.close();
+    const reopened = DataDirectory.open(`${folder}`);
+    await reopened.close();
+    return reopened.commitIndex;
+  };
+  assert.equal(await reopen({}), 2);
+  assert.equal(await reopen({}, 9), 3);
+  assert.equal(await reopen({ groupId: "2".repeat(32) }), 0);
+  assert.equal(await reopen({ view: { ...view, number: 2 } }), 0);
+});

@@ -206,25 +206,6 @@ Deno.test("a backup from when a member was alone doesn't start a second group", 
   assert.deepEqual(scene.deliveredAt("a"), [1]);
 });
 
-Deno.test("a disk that is rolled back below the file system is exposed, and gets a new ID", () => {
-  const scene = new Scene();
-  scene.start("abc");
-  const { disk } = scene.server("a");
-  const { synced } = disk;
-  const sentinels = disk.sentinels.clone();
-  scene.send("a");
-  scene.switchOff("a");
-  scene.run();
-  disk.cached = disk.synced = synced;
-  disk.sentinels = sentinels;
-  scene.start("a");
-  assert.equal(scene.viewAt("a"), "abc");
-  assert.notEqual(disk.synced.state!.diskId, synced.state!.diskId);
-  assert.ok(
-    scene.history.some((event) => event.event === "note" && /is older than/.test(event.text)),
-  );
-});
-
 Deno.test("backups of a whole earlier roster don't start a second group", () => {
   const scene = new Scene({ members: 2 });
   scene.start("ab");

@@ -56,8 +56,8 @@ Deno.test("a voter neither accepts nor installs a view that cuts off committed e
     scene.isChecked = false;
     scene.run();
     assert.deepEqual(checkDurable(scene.history).map(({ property }) => property), ["quorum"]);
-    // After a decision, the voter may have the only copy, so it stops.
-    assert.equal(scene.viewAt("a"), type === "propose" ? "abc" : "ac");
+    // The voter may have the only copy, so it stops.
+    assert.equal(scene.viewAt("a"), "ac");
   }
 });
 

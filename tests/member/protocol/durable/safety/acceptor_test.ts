@@ -151,3 +151,14 @@ Deno.test("log matching: a voter with entries of a later view neither votes nor 
   b.paxos("a", { type: "decided", successor: successorOf("ac", 2) });
   assert.deepEqual([b.sent, b.log.viewNumber, b.log.lastIndex], [[], 1, 3]);
 });
+
+Deno.test("one successor: a second decision that differs from a pending one is a broken invariant", () => {
+  const b = new ScriptedMember();
+  b.hear("ac");
+  for (const from of "ac") b.paxos(from, { type: "decided", successor: successorOf("ac", 5) });
+  for (
+    const successor of [successorOf("ac", 4), successorOf("ab", 5), successorOf("ac", 5, "ac")]
+  ) {
+    assert.throws(() => b.paxos("c", { type: "decided", successor }), /a view has one decision/);
+  }
+});

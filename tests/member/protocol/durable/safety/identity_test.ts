@@ -61,7 +61,7 @@ Deno.test("disk identity: a disk remembers that it has been a voter", () => {
   assert.deepEqual(history, [false, true, true]);
 });
 
-Deno.test("disk identity: a disk that holds less than others have seen gives up its vote", () => {
+Deno.test("disk identity: a disk that holds less than others have seen counts as a copy", () => {
   const seen = [["disk-b", 1, 2, false], ["disk-b", 1, 3, true], ["disk-b", 2, 2, true], [
     "old",
     2,
@@ -69,19 +69,24 @@ Deno.test("disk identity: a disk that holds less than others have seen gives up 
     false,
   ]];
   for (const [diskId, view, index, isRolledBack] of seen) {
-    const b = new ScriptedMember({ state: { vote: { promisedBallot: 256, accepted: null } } });
+    const accepted = { ballot: 256, successor: successorOf("ab", 2) };
+    const b = new ScriptedMember({ state: { vote: { promisedBallot: 256, accepted } } });
     b.hear("a", {}, { addressee: { diskId, view, index } });
-    assert.equal(b.disk.synced.state!.diskId !== "disk-b", isRolledBack);
-    assert.equal(isPromising(b), !isRolledBack);
+    const { isUnconfirmedCopy, vote } = b.disk.synced.state!;
+    assert.deepEqual([isUnconfirmedCopy, vote.accepted === null], [isRolledBack, isRolledBack]);
+    assert.ok(isPromising(b));
+    assert.equal(b.last("frozen").isUnconfirmedCopy, isRolledBack);
   }
 });
 
-Deno.test("disk identity: an outdated copy keeps its ID only while the group has stopped", () => {
-  for (const phase of ["stopped", "running"]) {
-    const b = new ScriptedMember({ state: COPY });
-    b.hear("ac", { phase }, { addressee: { diskId: "disk-b", view: 1, index: 3 } });
-    assert.equal(b.log.state.diskId === "disk-b", phase === "stopped");
-    assert.equal(isPromising(b), phase === "stopped");
+Deno.test("disk identity: a directory counts as a copy once a later view has admitted its copy", () => {
+  for (const [copyAdmittedIn, isOutdated] of [[undefined, false], [1, false], [2, true]] as const) {
+    const b = new ScriptedMember();
+    const roster = rosterOf("abc").map((entry) => ({ ...entry, copyAdmittedIn }));
+    b.hear("a", { view: 3 });
+    b.serve(logOf([1, 1], viewOf(3, 2, "abc", { roster })));
+    const { view, isUnconfirmedCopy } = b.disk.synced.state!;
+    assert.deepEqual([view!.number, isUnconfirmedCopy], [3, isOutdated]);
   }
 });
 
@@ -89,6 +94,7 @@ Deno.test("disk identity: a member stops if another process has used its disk's 
   const b = ScriptedMember.running();
   b.hear("a", RUNNING, { addressee: { diskId: "disk-b", view: 2, index: 3 } });
   assert.match(b.failure!, /another process/);
+  assert.ok(b.disk.synced.state!.isUnconfirmedCopy);
 });
 
 Deno.test("disk identity: a member stores what the others have acknowledged, to expose rollbacks", () => {

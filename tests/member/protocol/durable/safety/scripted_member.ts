@@ -187,6 +187,7 @@ export class ScriptedMember {
     const options = {
       self: processOf(this.name),
       store: new SimulatedStore(this.disk, IGNORED),
+      directory: `data/${this.name}`,
       contacts: rosterOf(this.#listed),
       settingsHash: 0,
       listHash: 0,

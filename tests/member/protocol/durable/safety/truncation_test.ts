@@ -337,3 +337,25 @@ Deno.test("log matching: a reply isn't appended to a log that a decision has cut
   b.serve(logOf([1, 1, 2], viewOf(2, 2)));
   assert.deepEqual(entriesOf(b.log), [1]);
 });
+
+Deno.test("completeness: no snapshot comes from a later view than the provider's heartbeat has shown", () => {
+  const source = logOf([1, 2, 2], viewOf(2, 1));
+  takeSnapshot(source, 3);
+  source.prune(3);
+  for (const view of [1, 2]) {
+    const b = new ScriptedMember();
+    b.hear("a", { view, lastIndex: 3 });
+    b.serve(source);
+    assert.equal(b.fetch?.request.type === "fetch-snapshot", view === 2);
+  }
+});
+
+Deno.test("commit: a learner saves a commit index only once it has synced the entries", () => {
+  const disk = newDisk();
+  const log = logOf([1], viewOf(1, 0), {}, disk);
+  log.append(entryOf(1), 1);
+  log.commit(2);
+  assert.equal(disk.commitMarker!.index, 1);
+  log.sync();
+  assert.equal(disk.commitMarker!.index, 2);
+});

@@ -1,0 +1,105 @@
+/**
+ * The evidence that a disk has gone back in time, as when a virtual machine is reverted to a snapshot.
+ * The disk itself shows nothing, but the other members remember what it had stored.
+ *
+ * If they tell it before it has voted, it becomes an unconfirmed copy, and nothing is lost. Otherwise
+ * the history has forked. Both sides then keep their entries, and the operator chooses one.
+ */
+
+import type { DurableLog } from "./durable_log.ts";
+import { COMPARE_ADVICE } from "./identity.ts";
+import { type Heartbeat, NO_VIEW } from "./messages.ts";
+import { type DurableView, LINEAGE_LENGTH, positionAt } from "./roster.ts";
+import type { MemberState } from "./store.ts";
+
+/** Starts the error of a member whose group has lost committed entries. */
+export const KEEPS_ITS_DATA = "this member stops to keep its data";
+
+/** Starts the reason for ignoring a process on the other side of a fork. */
+export const HISTORY_DIFFERS = "its history differs from this member's";
+
+/** Whether the sender has seen this disk store more than it holds now. */
+export function provesRollback({ addressee }: Heartbeat, log: DurableLog): boolean {
+  return addressee?.diskId === log.state.diskId &&
+    (addressee.view > log.viewNumber || addressee.index > log.lastIndex);
+}
+
+/** Whether the view shows that a copy of this disk has taken part since the stored view. */
+export function hasCopyRun({ roster }: DurableView, log: DurableLog): boolean {
+  const entry = roster.find(({ diskId }) => diskId === log.state.diskId);
+  return (entry?.copyAdmittedIn ?? NO_VIEW) > log.viewNumber;
+}
+
+/**
+ * Whether the sender's group has gone on without entries that this disk knows to be committed. The logs
+ * can't show that once a snapshot has replaced the sender's entries.
+ */
+export function provesLostCommits({ status, addressee }: Heartbeat, log: DurableLog): boolean {
+  return addressee?.diskId === log.state.diskId && status.view > log.viewNumber &&
+    log.highestCommitIndex > (addressee.absentAfter ?? Infinity);
+}
+
+/** Returns the error of a member whose group has lost committed entries. */
+export function describeLostCommits({ finalIndex, state }: DurableLog, directory: string): string {
+  const position = positionAt(finalIndex, state.view!.recoveries);
+  return `${KEEPS_ITS_DATA}: it has committed messages up to position ${position}, and the others ` +
+    `have lost some of them, because their disks were rolled back. ${describeChoice(directory)}`;
+}
+
+/**
+ * Returns why the sender's history can't be merged with this process's; null if it can.
+ *
+ * @param hasBeenMember Whether this process has taken part in a view.
+ */
+export function findFork(
+  heartbeat: Heartbeat,
+  log: DurableLog,
+  hasBeenMember: boolean,
+  directory: string,
+): string | null {
+  if (provesFork(heartbeat, log, hasBeenMember)) {
+    const finding = `${HISTORY_DIFFERS}, because a disk was rolled back`;
+    return heartbeat.status.phase === "running"
+      ? `${finding}. ${describeChoice(directory)}`
+      : `${finding}; ${COMPARE_ADVICE}`;
+  }
+  return knowsOfLostCommits(heartbeat, log.state)
+    ? "it has committed messages that this group has lost, because disks were rolled back; keep " +
+      "its data directory, and see its log for how to recover them"
+    : null;
+}
+
+/**
+ * Whether the two have different views under one number. Logs are compared by view numbers, so the two
+ * histories would otherwise pass for one.
+ */
+function provesFork(heartbeat: Heartbeat, log: DurableLog, hasBeenMember: boolean): boolean {
+  const { status, lineage } = heartbeat;
+  const { view, progress } = log.state;
+  if (view === null) return false;
+  // The lineages don't overlap, but one side has run with a disk that the other knows to be outdated.
+  if (status.view - view.number >= LINEAGE_LENGTH) {
+    return hasBeenMember && provesRollback(heartbeat, log);
+  }
+  if (view.number - status.view >= LINEAGE_LENGTH) {
+    return status.phase === "running" &&
+      progress.some((disk) => disk.diskId === status.diskId && disk.view > status.view);
+  }
+  const commonView = Math.min(view.number, status.view);
+  const ownHash = view.lineage[view.number - commonView];
+  const otherHash = lineage[status.view - commonView];
+  return ownHash !== undefined && otherHash !== undefined && ownHash !== otherHash;
+}
+
+/** The converse of `provesLostCommits`. The addressee's index is one that the sender saw committed. */
+function knowsOfLostCommits({ status, addressee }: Heartbeat, { view }: MemberState): boolean {
+  if (view === null || addressee === null || status.view >= view.number) return false;
+  const sender = view.roster.find(({ diskId }) => diskId === status.diskId);
+  return addressee.index > (sender?.absentAfter ?? Infinity);
+}
+
+function describeChoice(directory: string): string {
+  return "To continue from this member's messages, stop all members, and run " +
+    `mpcomm member recover ${directory} here; the new group lacks what the others have delivered ` +
+    "without this member. To continue from theirs, move this directory aside, and restart the member";
+}
