@@ -406,6 +406,7 @@ import "./participant/cli/participant_session_test.ts";
 import "./participant/cli/participant_terminal_test.ts";
 import "./participant/cli/participant_test.ts";
 import "./participant/host/delivery_route_test.ts";
+import "./participant/host/log_checkpoints_test.ts";
 import "./participant/host/log_file_test.ts";
 import "./participant/host/log_rotation_test.ts";
 import "./participant/host/participant_host_test.ts";

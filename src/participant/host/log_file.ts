@@ -8,6 +8,7 @@
  * starts. mpcomm can also rotate the log itself (`log_rotation.ts`).
  */
 
+import { Buffer } from "node:buffer";
 import { appendOptions, appendSome } from "../../os/append_file.ts";
 import { FileLock } from "../../os/file_lock.ts";
 import { syncFile } from "../../os/file_sync.ts";
@@ -16,7 +17,7 @@ import { TransientError } from "../../os/transient_error.ts";
 import { syncParentFolder } from "../../persistent/host/file_paths.ts";
 import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
-import { formatMarkerLine } from "./log_markers.ts";
+import { formatCheckpointLine, formatMarkerLine } from "./log_markers.ts";
 import { isRotationDue, rotateLog, type Rotation, undoRotation } from "./log_rotation.ts";
 import { type LogTail, readLogTail } from "./participant_log_line.ts";
 
@@ -26,7 +27,15 @@ const MAX_REPLACEMENTS = 5;
 /** How long to wait before retrying a failed rotation. */
 const ROTATION_RETRY_MS = 60_000;
 
-const encoder = new TextEncoder();
+/** The bytes between two checkpoints. A start reads the log back to the last one. */
+const CHECKPOINT_INTERVAL_BYTES = 4 * 1024 * 1024;
+
+const NO_LINES = new Uint8Array();
+
+interface OpenedLog {
+  readonly size: number;
+  readonly tail: LogTail;
+}
 
 /** Another process is using the log. */
 class LockedError extends TransientError {
@@ -48,6 +57,8 @@ export class LogFile {
   readonly #lock: FileLock;
   /** The number of bytes on disk. */
   #lengthBytes = 0;
+  /** See {@linkcode LogTail.checkpointOffset}. */
+  #checkpointOffset = 0;
   /** The time of the last write, in milliseconds since the epoch. */
   #writtenAt = 0;
   /** The permissions for a replacement file. */
@@ -76,7 +87,7 @@ export class LogFile {
   ) {
     const file = new LogFile(path, id, rotation);
     try {
-      return { file, ...await file.#openAndLock(beforeRepair) };
+      return { file, ...await file.#start(beforeRepair) };
     } catch (error) {
       if (!(error instanceof LockedError)) throw error;
       file.#lockError = error.message;
@@ -102,29 +113,45 @@ export class LogFile {
    * @throws {Error} with a one-line message that names the file.
    */
   async claim(): Promise<LogState> {
-    const { tail } = await this.#openAndLock();
+    const { tail } = await this.#start();
     this.#lockError = null;
     return tail.state;
   }
 
   /**
-   * Appends lines and syncs them.
+   * Appends lines and syncs them, after a checkpoint if one is due.
    *
    * @param previousState The log's state before these lines.
    * @throws {Error} with a one-line message that names the file. Nothing is appended then.
    */
   async append(lines: Uint8Array, previousState: LogState): Promise<void> {
+    const checkpoint = this.#isCheckpointDue ? formatCheckpointLine(previousState, this.#id) : "";
+    lines = prependText(checkpoint, lines);
     if (this.#isRotationDue(lines.length) && await this.#rotate(lines, previousState)) return;
     for (let i = 0; i < MAX_REPLACEMENTS; i++) {
       const header = this.#lock.file === null ? await this.#reopen(previousState) : "";
-      const bytes = header === "" ? lines : concatBytes(encoder.encode(header), lines);
-      if (await this.#write(bytes)) return;
+      if (!await this.#write(prependText(header, lines))) continue;
+      if (checkpoint !== "") this.#checkpointOffset = this.#lengthBytes - lines.length;
+      return;
     }
     throw new Error(`Cannot write ${this.#path}: other programs keep replacing it`);
   }
 
   close(): void {
     this.#lock.release();
+  }
+
+  get #isCheckpointDue(): boolean {
+    return this.#lengthBytes - this.#checkpointOffset >= CHECKPOINT_INTERVAL_BYTES;
+  }
+
+  /** Opens the file, and writes a checkpoint if one is due, since no message may ever follow. */
+  async #start(beforeRepair?: () => Promise<void>): Promise<OpenedLog> {
+    const opened = await this.#openAndLock(beforeRepair);
+    // The log is usable without it. The next write retries whatever failed here, and reports that.
+    if (this.#isCheckpointDue) await this.append(NO_LINES, opened.tail.state).catch(() => {});
+    this.#rotationFailedAt = null;
+    return opened;
   }
 
   /**
@@ -171,7 +198,7 @@ export class LogFile {
    * case the caller must still write them.
    */
   async #rotate(lines: Uint8Array, previousState: LogState): Promise<boolean> {
-    const bytes = concatBytes(encoder.encode(this.#formatHeader(previousState)), lines);
+    const bytes = prependText(this.#formatHeader(previousState), lines);
     try {
       const info = await this.#lock.file!.stat();
       // Another program may have just rotated the file.
@@ -190,14 +217,13 @@ export class LogFile {
       return false;
     }
     this.#lengthBytes = bytes.length;
+    this.#checkpointOffset = 0;
     this.#writtenAt = Date.now();
     this.#rotationFailedAt = null;
     return true;
   }
 
-  async #openAndLock(
-    beforeRepair?: () => Promise<void>,
-  ): Promise<{ readonly size: number; readonly tail: LogTail }> {
+  async #openAndLock(beforeRepair?: () => Promise<void>): Promise<OpenedLog> {
     const { info, tail } = await openAndLock(
       this.#lock,
       this.#path,
@@ -206,6 +232,7 @@ export class LogFile {
       beforeRepair,
     );
     this.#lengthBytes = tail.length;
+    this.#checkpointOffset = tail.checkpointOffset;
     this.#writtenAt = info.mtime?.getTime() ?? Date.now();
     this.#mode ??= info.mode;
     return { size: info.size, tail };
@@ -304,9 +331,6 @@ async function lockAndReadTail(lock: FileLock, file: Deno.FsFile, path: string, 
   throw new LockedError(unusableError("another process is using it").message, tail);
 }
 
-function concatBytes(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const result = new Uint8Array(first.length + second.length);
-  result.set(first);
-  result.set(second, first.length);
-  return result;
+function prependText(text: string, bytes: Uint8Array): Uint8Array {
+  return text === "" ? bytes : Buffer.concat([Buffer.from(text), bytes]);
 }

@@ -13,10 +13,18 @@
  *
  * The last one means that the store was replaced, so no more messages will arrive from the old
  * store.
+ *
+ * A checkpoint repeats the state that the lines before it imply, so any reader may ignore it. It is
+ * a single line, so that a crash can't leave a part of that state:
+ *
+ * ```text
+ * # checkpoint STORE after SEQ for ID at MS epochs ID@SEQ ID@SEQ member
+ * ```
  */
 
-import type { LogMarker, LossMarker } from "../../persistent/protocol/log_state.ts";
-import { describeRange } from "../../persistent/protocol/messages.ts";
+import type { LogMarker, LogState, LossMarker } from "../../persistent/protocol/log_state.ts";
+import { describeRange, type MemberId } from "../../persistent/protocol/messages.ts";
+import type { Epoch } from "../../persistent/protocol/store_history.ts";
 
 export type { LossMarker };
 
@@ -25,6 +33,8 @@ const EPOCHS_PATTERN = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
 const RESTORED_PATTERN =
   /^# restored: the store lost all messages after (\d{1,15})(?:, at least up to (\d{1,15}))?$/;
 const DELETED_PATTERN = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
+const CHECKPOINT_PATTERN =
+  /^# checkpoint (\S+) after (\d{1,15}) for (\S+)(?: at (\d{1,16}))?(?: epochs((?: [!-~]{1,24}@\d{1,15}){0,128}))? (member|deregistered)$/;
 const REPLACED_LINE =
   "# replaced: another store begins; later messages of the earlier one won't come";
 
@@ -34,7 +44,7 @@ export function formatMarkerLine(marker: LogMarker): string {
     case "store":
       return `# store ${marker.store} after ${marker.after} for ${marker.id}\n`;
     case "epochs":
-      return `# epochs${marker.epochs.map(({ id, after }) => ` ${id}@${after}`).join("")}\n`;
+      return `# epochs${formatEpochs(marker.epochs)}\n`;
     case "deregistered":
       return "# deregistered\n";
     case "replaced":
@@ -60,9 +70,7 @@ export function parseMarkerLine(line: string): LogMarker | null {
     return { type: "store", store: match[1]!, after: Number(match[2]), id: match[3]! };
   }
   if ((match = EPOCHS_PATTERN.exec(line)) !== null) {
-    const epochs = [...match[1]!.matchAll(/ (\S+)@(\d+)/g)]
-      .map(([, id, after]) => ({ id: id!, after: Number(after) }));
-    return { type: "epochs", epochs };
+    return { type: "epochs", epochs: parseEpochs(match[1]!) };
   }
   if ((match = RESTORED_PATTERN.exec(line)) !== null) {
     return { type: "restored", after: Number(match[1]), upTo: Number(match[2] ?? match[1]) };
@@ -71,6 +79,37 @@ export function parseMarkerLine(line: string): LogMarker | null {
     return { type: "deleted", first: Number(match[1]), last: Number(match[2]) };
   }
   return null;
+}
+
+/** Formats a checkpoint, including the line break. */
+export function formatCheckpointLine(state: LogState, id: MemberId): string {
+  const at = state.at === undefined ? "" : ` at ${state.at}`;
+  const epochs = state.epochs === undefined ? "" : ` epochs${formatEpochs(state.epochs)}`;
+  const status = state.isMember ? "member" : "deregistered";
+  return `# checkpoint ${state.store} after ${state.logged} for ${id}${at}${epochs} ${status}\n`;
+}
+
+/** Parses a line without its line break. Returns null if it isn't an intact checkpoint. */
+export function parseCheckpointLine(line: string): { id: MemberId; state: LogState } | null {
+  const [, store, logged, id, at, epochs, status] = CHECKPOINT_PATTERN.exec(line) ?? [];
+  if (store === undefined || id === undefined) return null;
+  const state = {
+    store,
+    logged: Number(logged),
+    isMember: status === "member",
+    ...(at === undefined ? {} : { at: Number(at) }),
+    ...(epochs === undefined ? {} : { epochs: parseEpochs(epochs) }),
+  };
+  return { id, state };
+}
+
+function formatEpochs(epochs: readonly Epoch[]): string {
+  return epochs.map(({ id, after }) => ` ${id}@${after}`).join("");
+}
+
+function parseEpochs(text: string): Epoch[] {
+  return [...text.matchAll(/ (\S+)@(\d+)/g)]
+    .map(([, id, after]) => ({ id: id!, after: Number(after) }));
 }
 
 /**

@@ -10,14 +10,18 @@
  */
 
 import { LineBuffer, printableAscii } from "../../os/line_buffer.ts";
-import { type LogState, storeMarkerNeedsEpochs } from "../../persistent/protocol/log_state.ts";
+import {
+  applyMarker,
+  type LogState,
+  storeMarkerNeedsEpochs,
+} from "../../persistent/protocol/log_state.ts";
 import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import {
   type Epoch,
   MAX_EPOCH_ID_LENGTH,
   MAX_EPOCHS,
 } from "../../persistent/protocol/store_history.ts";
-import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
+import { isDamagedMarker, parseCheckpointLine, parseMarkerLine } from "./log_markers.ts";
 
 // Matches control characters including C1, the separators that some programs treat as line breaks,
 // and the backslash.
@@ -197,12 +201,14 @@ export interface LogTail {
   readonly state: LogState;
   /** The length of the intact part, in bytes. Anything after it is a torn write. */
   readonly length: number;
+  /** Where the last checkpoint or `store` marker starts. */
+  readonly checkpointOffset: number;
 }
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** How much of a line to read: enough for the longest marker, which lists epochs. */
-const MAX_LINE_HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID_LENGTH + 17);
+/** How much of a line to read: enough for the longest checkpoint, which lists epochs. */
+const MAX_LINE_HEAD_BYTES = 1024 + MAX_EPOCHS * (MAX_EPOCH_ID_LENGTH + 17);
 
 /** The maximum length of a log's first line, which is a `store` marker. */
 const MAX_FIRST_LINE_BYTES = 400;
@@ -214,14 +220,15 @@ const MAX_FIRST_LINE_BYTES = 400;
 export const MAX_UNSYNCED_BYTES = 5 * 1024 * 1024;
 
 const NEWLINE = 10;
+const EMPTY_STATE: LogState = { store: null, logged: 0, isMember: false };
 
 /** The error for a log whose last line is really several lines. */
 export const BAD_LINE_ENDINGS_REASON =
   "its lines don't end in LF or CRLF: save it with one of those line endings";
 
 /**
- * Reads a log of `size` bytes backwards to the last `store` marker, so that long logs open quickly.
- * Doesn't modify the file.
+ * Reads a log of `size` bytes backwards to the last checkpoint or `store` marker, so that long logs
+ * open quickly. Doesn't modify the file.
  *
  * @throws {SyntaxError} with a short reason if this isn't a participant's log.
  */
@@ -260,7 +267,7 @@ async function readTailAt(file: SeekableFile, intactLength: number): Promise<Log
   let lastMessageAt: number | undefined;
   let isMember = true;
   let epochs: readonly Epoch[] | undefined;
-  for await (const head of readLineHeadsBackwards(file, intactLength)) {
+  for await (const { head, offset } of readLineHeadsBackwards(file, intactLength)) {
     if (hasInnerCr(head)) throw new SyntaxError(BAD_LINE_ENDINGS_REASON);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
     if (digits !== undefined) {
@@ -276,18 +283,21 @@ async function readTailAt(file: SeekableFile, intactLength: number): Promise<Log
     }
     if (marker?.type === "deregistered") isMember = false;
     if (marker?.type === "epochs") epochs ??= marker.epochs;
-    if (marker?.type !== "store") continue;
-    const { id, store, after } = marker;
-    const logged = Math.max(after, lastSeq ?? 0);
-    const state = { store, logged, isMember, ...(epochs === undefined ? {} : { epochs }) };
-    return {
-      id,
-      length: intactLength,
-      state: lastMessageAt === undefined ? state : { ...state, at: lastMessageAt },
+    const base = marker?.type === "store"
+      ? { id: marker.id, state: applyMarker(EMPTY_STATE, marker) }
+      : parseCheckpointLine(head.trimEnd());
+    if (base === null) continue;
+    const state = {
+      ...base.state,
+      logged: Math.max(base.state.logged, lastSeq ?? 0),
+      isMember: isMember && base.state.isMember,
+      ...(epochs === undefined ? {} : { epochs }),
+      ...(lastSeq === null ? {} : { at: lastMessageAt }),
     };
+    return { id: base.id, state, length: intactLength, checkpointOffset: offset };
   }
   if (lastSeq !== null) throw notALogError();
-  return { id: null, length: intactLength, state: { store: null, logged: 0, isMember: false } };
+  return { id: null, state: EMPTY_STATE, length: intactLength, checkpointOffset: intactLength };
 }
 
 function notALogError(): SyntaxError {
@@ -337,7 +347,10 @@ async function rejectForeignTail(file: SeekableFile, intactLength: number, size:
 }
 
 /** Yields the start of each line before `end`, last line first. */
-async function* readLineHeadsBackwards(file: SeekableFile, end: number): AsyncGenerator<string> {
+async function* readLineHeadsBackwards(
+  file: SeekableFile,
+  end: number,
+): AsyncGenerator<{ head: string; offset: number }> {
   const decoder = new TextDecoder();
   /** The start of the previously read chunk, into which this chunk's last line may extend. */
   let carryOver = new Uint8Array(0);
@@ -355,7 +368,8 @@ async function* readLineHeadsBackwards(file: SeekableFile, end: number): AsyncGe
     ) {
       if (newlineIndex >= 0) newlineIndex = chunk.lastIndexOf(NEWLINE, newlineIndex);
       if (newlineIndex < 0 && from > 0) break;
-      if (from + newlineIndex + 1 < end) yield decoder.decode(lineHeadAt(buffer, newlineIndex + 1));
+      const offset = from + newlineIndex + 1;
+      if (offset < end) yield { head: decoder.decode(lineHeadAt(buffer, offset - from)), offset };
     }
     carryOver = buffer.slice(0, MAX_LINE_HEAD_BYTES);
     to = from;
