@@ -184,6 +184,7 @@ const PARTICIPANT_LOG = [
   "# deregistered",
   "# store store-2 after 0 for ada",
   "1\t2026-11-21T12:34:03.482Z\tada\thello",
+  "# checkpoint store-2 after 1 for ada at 1795264443482 epochs e@0 member",
   "",
 ].join("\n");
 
