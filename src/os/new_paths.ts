@@ -1,11 +1,12 @@
 /** Creates files and folders in a way that can be rolled back. */
 
 import { dirname, normalize } from "node:path";
+import { syncFolderSync } from "./durable_file.ts";
 import { tryLockPath } from "./file_lock.ts";
 
 /**
- * Creates a folder and any missing parents. Returns a function that removes the new folders if they
- * are empty.
+ * Durably creates a folder and any missing parents. Returns a function that removes the new folders
+ * if they are empty.
  *
  * @throws {Error} from Deno, in which case nothing was created.
  */
@@ -18,6 +19,7 @@ export function makeFolders(folder: string): () => void {
   const undo = () => missingFolders.forEach(removeEmptyFolder);
   try {
     Deno.mkdirSync(folder, { recursive: true });
+    for (const path of missingFolders) syncFolderSync(dirname(path));
   } catch (error) {
     undo();
     throw error;

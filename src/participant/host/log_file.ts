@@ -12,7 +12,7 @@ import { Buffer } from "node:buffer";
 import { appendOptions, appendSome } from "../../os/append_file.ts";
 import { FileLock } from "../../os/file_lock.ts";
 import { syncFile } from "../../os/file_sync.ts";
-import { describeFileError, isFileAtPath } from "../../os/files.ts";
+import { describeFileError, isFileAtPath, resolvePath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
 import { syncParentFolder } from "../../persistent/host/file_paths.ts";
 import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
@@ -284,9 +284,10 @@ async function openAndLock(
         await undoRotation(path, info);
         // Truncate only if necessary, because daily rotation relies on the modification time.
         if (tail.length < info.size) await file.truncate(tail.length);
-        if (info.size === 0) {
-          await syncParentFolder(path).catch((error) => Promise.reject(toWriteError(path, error)));
-        }
+        // The file may be new, or its last writer may have been killed before a sync.
+        await syncFile(file, path, "data")
+          .then(() => syncParentFolder(resolvePath(path)))
+          .catch((error) => Promise.reject(toWriteError(path, error)));
         return { info, tail };
       }
     } catch (error) {

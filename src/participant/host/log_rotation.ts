@@ -85,7 +85,7 @@ export async function rotateLog(
   try {
     await syncParentFolder(path);
   } catch (error) {
-    // The caller writes the bytes again, and syncs the folder when it opens an empty log.
+    // The caller writes the bytes again, and syncs the folder when it reopens the log.
     await file.truncate(0).finally(() => lock.release());
     throw error;
   }

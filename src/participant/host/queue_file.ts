@@ -140,8 +140,9 @@ export class QueueFile {
     if (waiting.length === 0) await this.#removeFile();
     else {
       await file.truncate(length);
-      // The previous process may have been killed between writing a status byte and syncing it.
+      // The previous process may have been killed before it synced a status byte or a rename.
       await syncFile(file, this.path, "data");
+      await syncParentFolder(this.path);
     }
     for (const { message } of waiting) this.#queue.add(message);
     this.#offsets = waiting.map(({ offset }) => offset);

@@ -4,7 +4,8 @@
  */
 
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
-import { renameFile } from "../../../os/durable_file.ts";
+import { dirname } from "node:path";
+import { renameFile, syncFolderSync } from "../../../os/durable_file.ts";
 import { syncFileSync } from "../../../os/file_sync.ts";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
@@ -94,6 +95,7 @@ function keepOriginal(path: string, keptPath: string): void {
         syncFileSync(copy, keptPath + suffix, "all");
       }
     }
+    syncFolderSync(dirname(keptPath));
   } catch (error) {
     throw toFileError(error, keptPath);
   }
