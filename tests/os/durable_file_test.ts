@@ -3,6 +3,7 @@ import { replaceDurably, syncFolder } from "../../src/os/durable_file.ts";
 import { asWindows } from "../as_windows.ts";
 import { failFolderSyncs } from "../failing_disk.ts";
 import { ioTest } from "../permissions.ts";
+import { powerCutTest } from "../power_cut.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
 ioTest("a replacement that fails leaves the old file, and no temporary one", () => {
@@ -42,4 +43,11 @@ ioTest("on Windows, a replacement waits for a process that has the file open", (
   };
   replaceDurably(`${folder}/a`, "new");
   assert.equal(Deno.readTextFileSync(`${folder}/a`), "new");
+});
+
+powerCutTest("a new or replaced file is durable when the call returns", (folder, disk) => {
+  for (const isOnlyWriter of [false, true]) {
+    replaceDurably(`${folder}/state`, `${isOnlyWriter}`, { isOnlyWriter });
+    disk.assertDurable();
+  }
 });

@@ -7,6 +7,7 @@ import {
 } from "../../../src/manager/host/manager_state_file.ts";
 import { ownBootId } from "../../../src/os/process_identity.ts";
 import { ioTest } from "../../permissions.ts";
+import { powerCutTest } from "../../power_cut.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { STATE_FORMAT_1 } from "./manager_state_fixture.ts";
@@ -132,4 +133,11 @@ ioTest("without a home, the first group of programs brings a warning", async () 
   assert.equal(warnings.length, 0);
   await register(manager, "g/a", 2);
   assert.match(warnings[0]!, /^HOME isn't set/);
+});
+
+powerCutTest("a state file in a new folder survives a power cut", async (folder, disk) => {
+  await using manager = await listen(stateFile(`${folder}/new/state.json`));
+  await register(manager, "g/a", 2);
+  assert.equal(disk.fileSyncs.length, 1);
+  disk.assertDurable();
 });

@@ -6,6 +6,8 @@ import assert from "node:assert/strict";
 import { copyFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
+import { CheckpointThread } from "../../../../src/coordinator/host/sqlite/sqlite_checkpoint_thread.ts";
+import { WRITER_PRAGMAS } from "../../../../src/coordinator/host/sqlite/sqlite_connection.ts";
 import { IncompleteStoreError } from "../../../../src/coordinator/host/sqlite/sqlite_errors.ts";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { SqliteReader } from "../../../../src/coordinator/host/sqlite/sqlite_reader.ts";
@@ -201,6 +203,15 @@ for (const mode of ["PASSIVE", "TRUNCATE"]) {
 }
 
 withPaths("what a long reader has held back is copied by another thread", async (path, copy) => {
+  const { prototype } = CheckpointThread;
+  const { run } = prototype;
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => void (prototype.run = run));
+  let threadSql = "";
+  prototype.run = function (path, sql, onDone) {
+    threadSql = sql;
+    run.call(this, path, sql, onDone);
+  };
   using log = open(path);
   {
     using _reader = SqliteReader.open(path);
@@ -215,6 +226,7 @@ withPaths("what a long reader has held back is copied by another thread", async 
     log.file.maintain();
     return generation() !== before;
   }, 50);
+  assert.ok(threadSql.startsWith(WRITER_PRAGMAS), "the thread syncs like the writer");
   store(log, 1);
   copyFileSync(path, copy);
   assertIncomplete(copy, "missing-wal");
