@@ -10,7 +10,15 @@ import { PAGE_BYTES } from "../../../src/os/sqlite_wal.ts";
 import { ioTest } from "../../permissions.ts";
 import { powerCutTest } from "../../power_cut.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { contentsWith, memberAt, messageOf, sourceOf, UNWATCHED } from "./copy/stores.ts";
+import {
+  contentsOf,
+  contentsWith,
+  fileSource,
+  memberAt,
+  messageOf,
+  sourceOf,
+  UNWATCHED,
+} from "./copy/stores.ts";
 
 /** Where SQLite's header has `user_version`. */
 const FORMAT_OFFSET = 60;
@@ -32,6 +40,7 @@ powerCutTest("a new or replaced copy of a store is durable when it ends", async 
     const source = sourceOf(contentsWith(5));
     await writeStoreFile(`${folder}/copy.db`, source, { ...UNWATCHED, isBackup });
     disk.assertDurable();
+    assert.deepEqual(await contentsOf(fileSource(`${folder}/copy.db`)), contentsWith(5));
   }
 });
 
