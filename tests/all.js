@@ -235,6 +235,7 @@ import "./member/protocol/durable/safety/acceptor_test.ts";
 import "./member/protocol/durable/safety/commit_test.ts";
 import "./member/protocol/durable/safety/coordinator_test.ts";
 import "./member/protocol/durable/safety/identity_test.ts";
+import "./member/protocol/durable/safety/leave_test.ts";
 import "./member/protocol/durable/safety/quorum_test.ts";
 import "./member/protocol/durable/safety/read_test.ts";
 import "./member/protocol/durable/safety/truncation_test.ts";
