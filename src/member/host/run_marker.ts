@@ -10,6 +10,7 @@ import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError } from "../../os/files.ts";
+import { makeFolders } from "../../os/new_paths.ts";
 import { STATE_FOLDER_REMEDY, stateFolder } from "../../os/state_folder.ts";
 
 const FORMAT_VERSION = 1;
@@ -56,7 +57,7 @@ export class RunMarker {
       return this.#warn(`neither XDG_STATE_HOME nor HOME is set, so ${consequence}`);
     }
     try {
-      Deno.mkdirSync(dirname(this.#path), { recursive: true });
+      makeFolders(dirname(this.#path));
       const text = JSON.stringify({ format: FORMAT_VERSION, ...this.#member }, null, 2);
       replaceDurably(this.#path, `${text}\n`);
     } catch (error) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type MemberIdentity, RunMarker } from "../../../src/member/host/run_marker.ts";
 import { ioTest } from "../../permissions.ts";
+import { powerCutTest } from "../../power_cut.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const MEMBER: MemberIdentity = { group: "store", name: "a", address: "127.0.0.1:5678" };
@@ -42,4 +43,9 @@ ioTest("a marker that can't be written causes one warning", () => {
       /a later start may not notice that the group's state was lost\. .*XDG_STATE_HOME/,
     );
   }
+});
+
+powerCutTest("a marker in a new state folder is durable", (folder, disk) => {
+  new RunMarker(MEMBER, assert.fail, `${folder}/state`).write();
+  disk.assertDurable();
 });

@@ -96,6 +96,8 @@ export class DataDirectory implements DurableStore {
     // A copy of a running member may have a later marker than database.
     this.commitIndex = Math.min(commitIndex, this.lastIndex);
     syncFolderSync(path);
+    // Whoever has made an empty directory may not have synced its name.
+    if (stored === null) syncFolderSync(dirname(path));
     this.#fileIdentity = this.#identify(DATABASE_FILE);
     this.#walIdentity = this.#identify(`${DATABASE_FILE}-wal`);
   }

@@ -64,6 +64,13 @@ powerCutTest("a new directory and each of its commits are durable", async (folde
   await directory.close();
 });
 
+powerCutTest("a directory that its user has just made is durable", async (folder, disk) => {
+  Deno.mkdirSync(`${folder}/data`);
+  const directory = createDirectory(`${folder}/data`);
+  disk.assertDurable(UNSYNCED_BY_DESIGN);
+  await directory.close();
+});
+
 powerCutTest("a process's first commit outdates earlier backups for good", async (folder, disk) => {
   await createDirectory(folder).close();
   disk.writeBack();
