@@ -151,16 +151,19 @@ function describeOutdatedDisks(
     holders.some((holder) => holder.name === name && holder.hasVote)
   );
   if (outdatedNames.length === 0 || isStarting) return null;
-  const stoppedNames = missingNames.filter((name) => !responders.some((each) => each.name === name));
+  const stoppedNames = missingNames.filter((name) =>
+    !responders.some((each) => each.name === name)
+  );
   const best = holders.toSorted((a, b) => b.view - a.view || b.position - a.position)[0]!;
-  const condition = stoppedNames.length === 0
-    ? "To go on"
-    : `Start ${nameList(stoppedNames)}. If that is impossible`;
+  const stopped = nameList(stoppedNames);
   return [
-    `The group has no majority, because copied, outdated or new directories don't count: ` +
+    "The group has no majority, because copied, outdated or new directories don't count: " +
     `${nameList(outdatedNames)}.`,
-    `${condition}, stop all members, and run this at ${best.name}, which keeps all that the ` +
-    "running members have:",
+    stoppedNames.length === 0
+      ? "To go on with all that the members have,"
+      : `Start ${stopped}. If that is impossible, and any messages that are only at ${stopped} ` +
+        "may be lost,",
+    `stop all members, and run this at ${best.name}, which has the most:`,
     `  mpcomm member recover ${shellQuote(best.path)}`,
   ].map(escapeControls).join("\n");
 }

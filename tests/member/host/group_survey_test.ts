@@ -196,13 +196,13 @@ Deno.test("a group with outdated directories is told whom to start, or which one
   const describe = async (answers) => describeHealth(await survey("a1 b2 c3", answers, true));
   assert.match(
     await describe({ 1: waiting("a1", 3, 9), 2: waiting("b2", 4, 5) }),
-    /don't count: a\.\nStart c\. If .* at b, .*\n {2}mpcomm member recover '\/my data\/b'$/,
+    /don't count: a\.\nStart c\. If .* only at c .*\n.* at b, .*\n {2}mpcomm member recover '\/my data\/b'$/,
   );
   assert.match(await describe({ 1: waiting("a1", 4, 9), 2: waiting("b2", 4, 5) }), /data\/a'$/);
   const replaced = waiting("c3", 4, 5, { hasVote: false });
   assert.match(
     await describe({ 1: waiting("a1", 4, 5), 2: waiting("b2", 4, 6), 3: replaced }),
-    /don't count: a and c\.\nTo go on, .* at b, /,
+    /don't count: a and c\.\nTo go on .*\n.* at b, /,
   );
   assert.doesNotMatch(await describe({ 2: waiting("b2", 4, 5) }), /my data/);
 });
