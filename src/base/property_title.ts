@@ -57,6 +57,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "positions": "position monotonicity",
   "disk-use": "bounded disk use",
   "failover": "prompt failover",
+  "rollback": "preservation of commits after a rollback",
 
   // Persistent multicast
   "durable": "durability",

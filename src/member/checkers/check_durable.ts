@@ -47,6 +47,7 @@ export function checkDurable(history: DurableHistory): MemberViolation[] {
   ];
   const group = { processes: labels.map((label) => ({ label })) };
   for (const event of history) {
+    if (event.event === "rolled-back") break;
     checker.check(event);
     for (const other of otherCheckers) {
       const witness = other.check(event, group);

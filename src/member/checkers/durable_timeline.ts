@@ -63,6 +63,8 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
     case "recovered":
       return `an operator recovers the group from the ${event.sequence.length} messages of ` +
         event.name;
+    case "rolled-back":
+      return `the disks of ${event.names.join(", ")} are rolled back`;
     case "settled":
       return "all members have delivered everything";
     case "note":

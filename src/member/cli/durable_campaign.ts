@@ -127,6 +127,8 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
     ["disks that rotted", counts.rots],
     ["disks lost", counts.diskLosses],
     ["disks restored from a backup", counts.restores],
+    ["  whose original was started again", counts.returnedOriginals],
+    ["disks rolled back at the end", counts.rollbacks],
     ["duplicates of running members", counts.drills],
     ["members moved", counts.relocations],
     ["members added", counts.additions],
@@ -139,7 +141,7 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findDurableViolations(result: DurableSimulationResult): FoundViolation[] {
-  const { history, ballots, garbage, slowFailover } = result;
+  const { history, ballots, garbage, slowFailover, badRollback } = result;
   const paxos = findDurablePaxosViolation(history, ballots);
   return [
     ...checkDurable(history),
@@ -147,6 +149,7 @@ export function findDurableViolations(result: DurableSimulationResult): FoundVio
     ...findSimulatorViolations(result),
     ...(garbage === null ? [] : [{ property: "disk-use", witness: garbage }]),
     ...(slowFailover === null ? [] : [{ property: "failover", witness: slowFailover }]),
+    ...(badRollback === null ? [] : [{ property: "rollback", witness: badRollback }]),
   ];
 }
 

@@ -119,6 +119,8 @@ export type UntimedDurableEvent =
     readonly name: string;
     readonly sequence: readonly MessageNumber[];
   }
+  /** These members' disks go back in time, so the group's guarantees end here. */
+  | { readonly event: "rolled-back"; readonly names: readonly string[] }
   /** All members are in one view, and have nothing left to send or to deliver. */
   | { readonly event: "settled" }
   /** An informational note, such as a fault or a process's output. Checkers ignore it. */

@@ -50,6 +50,9 @@ const RESUMPTION_MOMENTS: readonly Moment[] = [
 /** A restored backup is at most this old. */
 const MAX_BACKUP_AGE_MS: Millis = 2000;
 
+/** The share of the restores that go to a new directory, whose original is later started again. */
+const RETURNING_ORIGINAL_SHARE = 0.4;
+
 /** Damages the disk of one of these servers, which are in random order. */
 type DiskFault = (candidates: readonly Server[]) => void;
 
@@ -375,12 +378,31 @@ export class DurableFaultInjector {
         world.counts.restores++;
         world.note(`the disk of ${server.contact.name} is restored from the backup`);
         const backup = backups.get(server)!;
-        if (mustNoticeOverwrite(server.disk)) backup.overwrite(server.disk);
+        if (this.#random.chance(RETURNING_ORIGINAL_SHARE)) this.#returnLater(server, backup);
+        else if (mustNoticeOverwrite(server.disk)) backup.overwrite(server.disk);
         this.#cluster.replaceDisk(server, backup);
       }
     };
     world.time.after(world.drawDuration(MAX_BACKUP_AGE_MS), () => {
       if (world.isFaultPeriod) this.#injectDiskFault(restore);
+    });
+  }
+
+  /** Puts a member's present disk back after its copy has had time to run. */
+  #returnLater(server: Server, copy: SimulatedDisk): void {
+    const world = this.#world;
+    const { disk: original } = server;
+    const { recoveries } = world.counts;
+    const putBack: DiskFault = (servers) => {
+      if (!servers.includes(server) || server.disk !== copy) return;
+      if (world.counts.recoveries > recoveries) return;
+      world.counts.returnedOriginals++;
+      world.note(`${server.contact.name} gets its original disk back`);
+      original.isRestored = true;
+      this.#cluster.replaceDisk(server, original);
+    };
+    world.time.after(world.drawDuration(MAX_BACKUP_AGE_MS), () => {
+      if (world.isFaultPeriod) this.#injectDiskFault(putBack);
     });
   }
 

@@ -10,7 +10,6 @@ import { BackupCursor } from "../../protocol/durable/backup.ts";
 import { BackupRestore } from "../../protocol/durable/backup_restore.ts";
 import { isNewlyRestored, recoverState } from "../../protocol/durable/disaster_recovery.ts";
 import { DurableLog } from "../../protocol/durable/durable_log.ts";
-import { readContent } from "../../protocol/durable/log_entry.ts";
 import {
   applyChange,
   type Roster,
@@ -20,8 +19,7 @@ import {
 import { memberName } from "../member_options.ts";
 import type { Cluster, Server } from "./cluster.ts";
 import type { DurableWorld } from "./durable_world.ts";
-import { decodeMessage, decodeState } from "./program_state.ts";
-import { fileName, type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
+import { type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
 
 const POLL_INTERVAL_MS: Millis = 100;
 
@@ -212,7 +210,7 @@ export class DurableOperator {
     const source = survivors[world.processRandom.below(survivors.length)]!;
     for (const { process } of cluster.servers) process?.kill(false);
     const { name } = source.contact;
-    const history = this.#readHistory(source.disk);
+    const history = source.disk.readHistory(world.options.stateBytes);
     const unixTimeMs = START_UNIX_TIME_MS + world.time.nowMs;
     const keptCount = world.processRandom.chance(0.5)
       ? this.#recoverDisk(source.disk, unixTimeMs)
@@ -263,15 +261,6 @@ export class DurableOperator {
     });
   }
 
-  #readHistory({ cached: { state, firstIndex, entries }, files }: SimulatedDisk): number[] {
-    const { snapshot } = state!;
-    const file = snapshot === null ? undefined : files.get(fileName(snapshot));
-    const later = entries.slice((snapshot?.index ?? 0) + 1 - firstIndex);
-    return [
-      ...(file === undefined ? [] : decodeState(file, this.#world.options.stateBytes)),
-      ...later.map((entry) => decodeMessage(readContent(entry))),
-    ];
-  }
 }
 
 /** Opens the disk of a stopped member, after making room on it. */

@@ -187,7 +187,7 @@ export const DISK_KNOBS = {
     0,
     "How often a disk is replaced by an empty one",
   ),
-  restores: fault("--restores", FAULT_COUNT, 0, "How often a disk is restored from a backup"),
+  restores: fault("--restores", FAULT_COUNT, 0, "How often a disk is restored from a backup; the original may return later"),
   drills: fault(
     "--backup-drills",
     FAULT_COUNT,
@@ -225,6 +225,13 @@ export const DISK_KNOBS = {
     false,
     "Whether, at the end, one member gets sick and others crash, and writes must resume within " +
       "3 s plus four syncs",
+  ),
+  hasRollback: fault(
+    "--rollback",
+    SWITCH,
+    false,
+    "Whether, at the end, the disks of one member, a majority or all are reverted or restored, " +
+      "and no member may discard a message that it knows to be committed",
   ),
 };
 
@@ -317,6 +324,8 @@ export function zeroDurableCounts() {
     damageFound: 0,
     diskLosses: 0,
     restores: 0,
+    returnedOriginals: 0,
+    rollbacks: 0,
     drills: 0,
     relocations: 0,
     additions: 0,

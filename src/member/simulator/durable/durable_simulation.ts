@@ -25,7 +25,7 @@ export const DURABLE_COSTS = {
 } as const;
 
 export interface DurableSimulationResult
-  extends WorldResult, Pick<Resumption, "unsettled" | "garbage" | "slowFailover"> {
+  extends WorldResult, Pick<Resumption, "unsettled" | "garbage" | "slowFailover" | "badRollback"> {
   readonly history: DurableHistory;
   readonly ballots: readonly DurableBallotEvent[];
   readonly faults: DurableCounts;
@@ -61,7 +61,7 @@ export class DurableSimulation extends DurableWorld {
 
   /** Returns the result, once `advance` has returned true. */
   result(): DurableSimulationResult {
-    const { unsettled, garbage, slowFailover, majorityMs, settleMs } = this.#monitor.result;
+    const { unsettled, garbage, slowFailover, badRollback, majorityMs, settleMs } = this.#monitor.result;
     const seconds = this.virtualMs / 1000;
     const costs: Partial<Record<keyof typeof DURABLE_COSTS, number>> = {};
     if (majorityMs !== null) costs.majority = majorityMs / 1000;
@@ -78,6 +78,7 @@ export class DurableSimulation extends DurableWorld {
       unsettled,
       garbage,
       slowFailover,
+      badRollback,
       costs: hasCosts ? costs : {},
       skipped: this.#plan.listSkipped((message) => this.deliveredMessages.has(message)),
     };

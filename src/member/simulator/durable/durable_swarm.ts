@@ -18,6 +18,7 @@ const LONG_RUN_STREAM = 16;
 const SICKNESS_STREAM = 17;
 const READ_STREAM = 18;
 const FAILOVER_STREAM = 19;
+const ROLLBACK_STREAM = 29;
 
 /** Some runs have no reads, whose datagrams could hide a lost wake-up. */
 const READ_RATES = [0, 0.2, 0.5, 1];
@@ -37,6 +38,9 @@ const LONG_FAULT_PERIOD_MS = 150_000;
 
 /** The share of runs that time a failover. Other faults and extreme settings would add to it. */
 const FAILOVER_RUN_SHARE = 0.05;
+
+/** The share of the runs that end with a rollback of disks. */
+const ROLLBACK_RUN_SHARE = 0.15;
 
 /**
  * The main kind of fault in a run. Each run focuses on one kind, because one kind of fault can mask
@@ -71,7 +75,9 @@ const PROFILES = [
  */
 export function drawDurableRun(seed: number): DurableSimulationOptions {
   const readRate = READ_RATES[new Random([seed, READ_STREAM]).below(READ_RATES.length)]!;
-  return { ...drawRunWithoutReads(seed), readRate };
+  const run = drawRunWithoutReads(seed);
+  const hasRollback = new Random([seed, ROLLBACK_STREAM]).chance(ROLLBACK_RUN_SHARE);
+  return { ...run, readRate, faults: { ...run.faults, hasRollback } };
 }
 
 function drawRunWithoutReads(seed: number): DurableSimulationOptions {

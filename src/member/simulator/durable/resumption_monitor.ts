@@ -1,5 +1,5 @@
 /**
- * Watches a durable group after its faults have ended, in five stages:
+ * Watches a durable group after its faults have ended, in six stages:
  *
  * 1. With `--absentees`, a random bare majority must deliver a new message and answer a read, with
  *    no operator.
@@ -7,6 +7,7 @@
  * 3. Each learner must become a member again, unless regions keep it distant.
  * 4. Each member must have deleted the log and the snapshots that it no longer needs.
  * 5. With `--failover`, a crash after a demotion must cause only a short pause.
+ * 6. With `--rollback`, disks that go back in time must destroy nothing; see `RollbackMonitor`.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -17,6 +18,7 @@ import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
 import { FailoverMonitor } from "./failover_monitor.ts";
+import { RollbackMonitor } from "./rollback_monitor.ts";
 
 const POLL_INTERVAL_MS: Millis = 25;
 
@@ -36,6 +38,8 @@ export interface Resumption {
   readonly garbage: string | null;
   /** Why the pause after the last crash was too long; null if it wasn't. */
   readonly slowFailover: string | null;
+  /** What went wrong after the last rollback; null if nothing. */
+  readonly badRollback: string | null;
   /** How long the bare majority took to deliver, and then all members to settle. */
   readonly majorityMs: Millis | null;
   readonly settleMs: Millis | null;
@@ -53,6 +57,7 @@ export class ResumptionMonitor {
     unsettled: null,
     garbage: null,
     slowFailover: null,
+    badRollback: null,
     majorityMs: null,
     settleMs: null,
   };
@@ -136,9 +141,19 @@ export class ResumptionMonitor {
 
   #awaitFailover(): void {
     const { hasFailover } = this.#world.options.faults;
-    if (!hasFailover || this.#cluster.servers.length < 3) return this.#onEnd();
+    if (!hasFailover || this.#cluster.servers.length < 3) return this.#awaitRollback();
     new FailoverMonitor(this.#world, this.#cluster, (slowFailover) => {
       this.result = { ...this.result, slowFailover };
+      this.#awaitRollback();
+    }).start();
+  }
+
+  #awaitRollback(): void {
+    if (!this.#world.options.faults.hasRollback) return this.#onEnd();
+    this.#operator.isAway = true;
+    for (const server of this.#cluster.servers) this.#cluster.start(server);
+    new RollbackMonitor(this.#world, this.#cluster, (badRollback) => {
+      this.result = { ...this.result, badRollback };
       this.#onEnd();
     }).start();
   }

@@ -8,7 +8,9 @@ import { assert } from "../../../base/assert.ts";
 import { fnv1a } from "../../../base/fnv.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
+import type { MessageNumber } from "../../history/member_history.ts";
 import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
+import { readContent } from "../../protocol/durable/log_entry.ts";
 import {
   type DurableStore,
   type MemberState,
@@ -16,6 +18,7 @@ import {
   StorageError,
 } from "../../protocol/durable/store.ts";
 import type { DurableCounts } from "./durable_options.ts";
+import { decodeMessage, decodeState } from "./program_state.ts";
 import { SimulatedSentinels } from "./simulated_sentinels.ts";
 
 /** One call of `prune` removes this many entries at most, so that it takes several. */
@@ -92,6 +95,18 @@ export class SimulatedDisk {
 
   isDamaged(bytes: Uint8Array): boolean {
     return this.#damaged.has(bytes);
+  }
+
+  /** Returns the messages in the snapshot and the log. See `encodeState` for `paddingBytes`. */
+  readHistory(paddingBytes: number): MessageNumber[] {
+    const { state, firstIndex, entries } = this.cached;
+    const { snapshot } = state!;
+    const file = snapshot === null ? undefined : this.files.get(fileName(snapshot));
+    const later = entries.slice((snapshot?.index ?? 0) + 1 - firstIndex);
+    return [
+      ...(file === undefined ? [] : decodeState(file, paddingBytes)),
+      ...later.map((entry) => decodeMessage(readContent(entry))),
+    ];
   }
 
   syncFolder(): void {
