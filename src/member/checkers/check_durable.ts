@@ -9,7 +9,6 @@ import {
   type MessageSent,
   type SnapshotRestored,
   type ViewStored,
-  type VoteSent,
 } from "../history/durable_history.ts";
 import type { MessageNumber, ProcessNumber } from "../history/member_history.ts";
 import { BackpressureChecker } from "./backpressure.ts";
@@ -94,8 +93,6 @@ class DurableChecker {
         return this.#checkView(event);
       case "view":
         return this.#checkRunningView(event);
-      case "voted":
-        return this.#checkVote(event);
       case "cut-refused":
         return this.#report("quorum", event, "was offered a view that cuts off committed entries");
       case "ended":
@@ -226,9 +223,6 @@ class DurableChecker {
       const other = `${this.#labels[first.process]} as ${this.#describeView(first)}`;
       this.#report("one-view", view, `${what}, but ${other}`);
     }
-    if (view.hasCutEntries) {
-      this.#report("one-view", view, `${what}, and kept entries that it cuts off`);
-    }
     if (number === 0 && this.#recovery.firstProcess === 0) this.#checkFounders(view);
     // The view of a bootstrap or a recovery has no members, and nothing is delivered in it.
     if (members.length === 0) return;
@@ -276,13 +270,6 @@ class DurableChecker {
 
   #describeView(view: ViewStored): string {
     return `${describeStoredView(view, this.#labels)} after entry ${view.baseIndex}`;
-  }
-
-  #checkVote(vote: VoteSent): void {
-    const { type, view, ballot, promisedBallot, acceptedBallot } = vote;
-    const storedBallot = type === "freeze" || type === "frozen" ? promisedBallot : acceptedBallot;
-    if (storedBallot >= ballot) return;
-    this.#report("write-ahead", vote, `sent ${type} in view ${view} before syncing its ballot`);
   }
 
   /** The one event that may replace delivered messages. All processes have stopped before it. */

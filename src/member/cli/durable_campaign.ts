@@ -9,8 +9,8 @@ import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { checkDurable } from "../checkers/check_durable.ts";
-import { findDurablePaxosViolation } from "../checkers/durable_paxos.ts";
 import { buildDurableTimeline } from "../checkers/durable_timeline.ts";
+import { checkInvariants } from "../checkers/invariants/check_invariants.ts";
 import { DURABLE_BUGS } from "../simulator/durable/durable_bugs.ts";
 import {
   type DurableCounts,
@@ -139,13 +139,13 @@ export function listDurableCountRows(counts: DurableCounts): [name: string, coun
   ];
 }
 
-/** Returns the violations of a run: those in its history, and those that the simulator detected. */
+/** Returns the violations of a run: those in its steps and its history, and those that the simulator detected. */
 export function findDurableViolations(result: DurableSimulationResult): FoundViolation[] {
-  const { history, ballots, garbage, slowFailover, badRollback } = result;
-  const paxos = findDurablePaxosViolation(history, ballots);
+  const { history, steps, garbage, slowFailover, badRollback } = result;
+  const broken = checkInvariants(steps);
   return [
-    ...checkDurable(history),
-    ...(paxos === null ? [] : [{ property: "paxos", witness: paxos }]),
+    ...(broken === null ? [] : [broken]),
+    ...checkDurable(history).filter(({ property }) => property !== broken?.property),
     ...findSimulatorViolations(result),
     ...(garbage === null ? [] : [{ property: "disk-use", witness: garbage }]),
     ...(slowFailover === null ? [] : [{ property: "failover", witness: slowFailover }]),

@@ -1,7 +1,6 @@
 /** The history of a durable group: what its programs saw, what its disks stored, and the faults. */
 
 import type { Millis } from "../../base/process.ts";
-import type { BallotBody } from "../../multicast/history/ballot_log.ts";
 import type {
   LeavePolled,
   MessageNumber,
@@ -9,8 +8,6 @@ import type {
   ProcessExited,
   ProcessNumber,
 } from "./member_history.ts";
-
-export type { DurableSuccessor } from "../protocol/durable/roster.ts";
 
 export interface MessageSent {
   readonly event: "sent";
@@ -52,8 +49,6 @@ export interface ViewStored {
   readonly learners: readonly ProcessNumber[];
   readonly voters: readonly string[];
   readonly baseIndex: number;
-  /** Whether the log goes on after `baseIndex` with an entry of an earlier view. */
-  readonly hasCutEntries: boolean;
 }
 
 /** A process has sent a message of a view change. */
@@ -63,20 +58,6 @@ export interface VoteSent {
   readonly type: "freeze" | "frozen" | "propose" | "accept";
   readonly view: number;
   readonly ballot: number;
-  /** The ballots on the process's disk at that moment; 0 for none. */
-  readonly promisedBallot: number;
-  readonly acceptedBallot: number;
-}
-
-/** A Paxos message between two members. There are too many of them for the history. */
-export interface DurableBallotEvent {
-  readonly group: string;
-  readonly view: number;
-  readonly from: string;
-  /** Null for an acceptance that has been synced, which counts even if a crash keeps it unsent. */
-  readonly to: string | null;
-  readonly body: BallotBody;
-  readonly isUnconfirmedCopy: boolean;
 }
 
 export type UntimedDurableEvent =

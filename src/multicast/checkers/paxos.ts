@@ -77,10 +77,9 @@ class Ballot {
  * The Paxos instance of one view. Each check returns a description of the sender's violation, or
  * null.
  */
-export class PaxosInstance {
+class PaxosInstance {
   readonly #members: readonly Member[];
   readonly #endedIncarnations: ReadonlySet<string>;
-  readonly #isSameValue: typeof isSameValue;
   readonly #acceptors = new Map<ProcessId, AcceptorState>();
   readonly #ballots = new Map<number, Ballot>();
   #decision: Successor | null = null;
@@ -88,11 +87,9 @@ export class PaxosInstance {
   constructor(
     members: readonly Member[],
     endedIncarnations: ReadonlySet<string>,
-    isSame = isSameValue,
   ) {
     this.#members = members;
     this.#endedIncarnations = endedIncarnations;
-    this.#isSameValue = isSame;
   }
 
   recordReceived(process: ProcessId, from: ProcessId, body: BallotBody): void {
@@ -145,7 +142,7 @@ export class PaxosInstance {
   #checkProposal(from: ProcessId, ballotNumber: number, value: Successor): string | null {
     const ballot = this.#ballot(ballotNumber);
     if (ballot.value !== null) {
-      return this.#isSameValue(ballot.value, value)
+      return isSameValue(ballot.value, value)
         ? null
         : `proposed two values in ballot ${ballotNumber}`;
     }
@@ -186,7 +183,7 @@ export class PaxosInstance {
 
   #checkDecision(from: ProcessId, value: Successor): string | null {
     this.#decision ??= value;
-    if (!this.#isSameValue(this.#decision, value)) return "announced a second, different decision";
+    if (!isSameValue(this.#decision, value)) return "announced a second, different decision";
     const acceptor = this.#acceptor(from);
     if (acceptor.knowsDecision) return null;
     acceptor.knowsDecision = true;
@@ -207,7 +204,7 @@ export class PaxosInstance {
 
   #hasValue(ballotNumber: number, value: Successor): boolean {
     const proposed = this.#ballot(ballotNumber).value;
-    return proposed !== null && this.#isSameValue(proposed, value);
+    return proposed !== null && isSameValue(proposed, value);
   }
 
   #acceptor(process: ProcessId): AcceptorState {
@@ -223,7 +220,7 @@ function incarnationKey({ id, incarnation }: Member): string {
   return `${id}.${incarnation}`;
 }
 
-export function isSameValue(a: Successor, b: Successor): boolean {
+function isSameValue(a: Successor, b: Successor): boolean {
   return a.time === b.time && isSameList(a.cut, b.cut) && isSameList(a.joiners, b.joiners) &&
     isSameList(a.left, b.left) && isSameList(a.members, b.members, isSameIncarnation);
 }

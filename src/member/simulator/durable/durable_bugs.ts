@@ -327,14 +327,14 @@ const BUGS: readonly DurableBug[] = [
     explanation:
       "a message's sender counts as having stored it, so a delivered message may be on " +
       "a minority of the disks",
-    caughtBy: "durability",
+    caughtBy: "commit",
     parts: withFactories({ makeActiveView: (...args) => new SenderAssumedStored(...args) }),
   },
   {
     name: "unsynced-accept",
     explanation: "a voter sends 'accept' before it has synced the proposal, so a power cut lets " +
       "another view be decided",
-    caughtBy: "one-view",
+    caughtBy: "write-ahead",
     parts: withUnsyncedVotes("accept"),
   },
   {
@@ -342,14 +342,14 @@ const BUGS: readonly DurableBug[] = [
     explanation:
       "a voter sends 'frozen' before it has synced its promise, so after a power cut it " +
       "accepts a lower ballot",
-    caughtBy: "one-view",
+    caughtBy: "write-ahead",
     parts: withUnsyncedVotes("frozen"),
   },
   {
     name: "unstored-ballot",
     explanation: "a coordinator sends 'freeze' and 'propose' without storing its ballot, so " +
       "after a power cut it uses the ballot for another proposal",
-    caughtBy: "one-view",
+    caughtBy: "write-ahead",
     parts: withFactories({ makeViewChange: (...args) => new UnstoredBallot(...args) }),
   },
   {
@@ -377,7 +377,7 @@ const BUGS: readonly DurableBug[] = [
     name: "cut-entries-kept",
     explanation: "a member that learns of a view by catching up keeps the entries that the view " +
       "has cut off",
-    caughtBy: "one-view",
+    caughtBy: "log-matching",
     parts: withFactories({ makeMembership: (...args) => new CutEntriesKept(...args) }),
   },
   {
@@ -391,27 +391,27 @@ const BUGS: readonly DurableBug[] = [
     name: "old-view-resumed",
     explanation: "a restarted member continues its stored view, although the members' logs may " +
       "end at different entries",
-    caughtBy: "durability",
+    caughtBy: "freeze",
     parts: { makeGroup: resumeOldView },
   },
   {
     name: "shortest-log-wins",
     explanation: "a view ends at the shortest log of the voters, which may lack delivered messages",
-    caughtBy: "durability",
+    caughtBy: "log-completeness",
     parts: withFactories({ makeViewChange: (...args) => new MinimumCut(...args) }),
   },
   {
     name: "minority-view",
     explanation: "the survivors of a view go on even if they are a minority of the roster, so a " +
       "later majority lacks what they deliver",
-    caughtBy: "durability",
+    caughtBy: "quorum",
     parts: withFactories({ planView: planWithSurvivors }),
   },
   {
     name: "empty-disk-votes",
     explanation: "an empty disk inherits the vote of its member's name, and completes a majority " +
       "that lacks delivered messages",
-    caughtBy: "durability",
+    caughtBy: "disk-identity",
     parts: { makeGroup: (...args) => new NamedDiskGroup(...args) },
   },
   {
@@ -425,7 +425,7 @@ const BUGS: readonly DurableBug[] = [
     name: "log-cut-at-damage",
     explanation: "a starting member cuts its log at a damaged entry in the middle, and votes " +
       "without what it had acknowledged",
-    caughtBy: "durability",
+    caughtBy: "log-completeness",
     parts: withStore(cutAtDamage),
   },
   {
@@ -439,7 +439,7 @@ const BUGS: readonly DurableBug[] = [
     name: "read-without-quorum",
     explanation: "a member answers a read without asking a majority, although the group may have " +
       "gone on without it",
-    caughtBy: "linearizability",
+    caughtBy: "read-index",
     parts: withFactories({ makeReadBarrier: (...args) => new ReadWithoutQuorum(...args) }),
   },
   {

@@ -8,6 +8,8 @@ import type { DurableOperator } from "./durable_operator.ts";
 import type { DurableFaults, Moment } from "./durable_options.ts";
 import type { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
+import { type Aim, FaultAimer } from "./fault_aimer.ts";
+import { divergeLogs, makeLearner, moveToCopy } from "./provocations.ts";
 import { drawSickness, makeSick } from "./sickness.ts";
 import type { SimulatedDisk } from "./simulated_disk.ts";
 
@@ -20,22 +22,14 @@ const QUICK_RETURN_MS: Millis = 30;
 /** The others stay down at least this long, so that the first ones can go on without them. */
 const LATE_RETURN_MS: Millis = 400;
 
-/**
- * An aimed cut strikes at each matching moment with this probability. The longer the series in which
- * a moment comes, the lower it is, so that cuts also reach the end of the series.
- */
-const STRIKE_PROBABILITIES: Readonly<Record<Moment, number>> = {
-  "sync": 0.3,
-  "delivery": 0.5,
-  "vote": 0.3,
-  "proposal": 0.6,
-  "decision": 1,
-  "view": 0.5,
-  "catch-up": 0.2,
-  "snapshot": 0.4,
-  "bootstrap": 0.2,
-  "roster": 0.4,
-};
+/** In a run with aimed power cuts, this share of the crashes, pauses and network faults is aimed too. */
+const AIMED_FAULT_SHARE = 0.5;
+
+/** Such a fault strikes anyway if its moment hasn't come within this time. */
+const MAX_AIM_MS: Millis = 1000;
+
+/** The share of them that hit the process that has reached the moment, rather than any. */
+const TRIGGER_HIT_SHARE = 0.6;
 
 /** The moments that a group passes while it resumes. */
 const RESUMPTION_MOMENTS: readonly Moment[] = [
@@ -53,8 +47,8 @@ const MAX_BACKUP_AGE_MS: Millis = 2000;
 /** The share of the restores that go to a new directory, whose original is later started again. */
 const RETURNING_ORIGINAL_SHARE = 0.4;
 
-/** Damages the disk of one of these servers, which are in random order. */
-type DiskFault = (candidates: readonly Server[]) => void;
+/** Hits the first of these servers that it can. */
+type ServerFault = (candidates: readonly Server[]) => void;
 
 export class DurableFaultInjector {
   readonly #world: DurableWorld;
@@ -62,10 +56,9 @@ export class DurableFaultInjector {
   readonly #operator: DurableOperator;
   readonly #random: Random;
   readonly #faults: DurableFaults;
-  /** The moment of each aimed power cut that is waiting to strike. */
-  readonly #aims: Moment[] = [];
+  readonly #aimer: FaultAimer;
   /** The faults that wait for the next power cut. */
-  #deferredDiskFaults: DiskFault[] = [];
+  #deferredDiskFaults: ServerFault[] = [];
   /** The functions that end the current faults, such as pauses and full disks. */
   readonly #repairs = new Set<() => void>();
 
@@ -75,6 +68,7 @@ export class DurableFaultInjector {
     this.#operator = operator;
     this.#random = random;
     this.#faults = world.options.faults;
+    this.#aimer = new FaultAimer(random);
   }
 
   /** Each fault, with the number of times to inject it. */
@@ -82,21 +76,21 @@ export class DurableFaultInjector {
     const faults = this.#faults;
     const moments = Array.from({ length: faults.aimedCuts }, () => this.#pick(faults.moments));
     // The bootstrap comes before any random time.
-    this.#aims.push(...moments.filter((moment) => moment === "bootstrap"));
+    for (const moment of moments) if (moment === "bootstrap") this.#aimCut(moment);
     const laterMoments = moments.filter((moment) => moment !== "bootstrap");
     return [
-      [faults.partitions, () => this.#partition()],
-      [faults.linkCuts, () => this.#cutLink()],
-      [faults.falseSuspicions, () => this.#suspectFalsely()],
-      [faults.pauses, () => this.#pause()],
+      [faults.partitions, () => this.#injectOrAim((servers) => this.#partition(servers))],
+      [faults.linkCuts, () => this.#injectOrAim((servers) => this.#cutLink(servers))],
+      [faults.falseSuspicions, () => this.#injectOrAim((servers) => this.#suspectFalsely(servers))],
+      [faults.pauses, () => this.#injectOrAim((servers) => this.#pause(servers))],
       [faults.slowReads, () => this.#stallProgram()],
-      [faults.crashes, () => this.#crash(1)],
+      [faults.crashes, () => this.#injectOrAim((servers) => this.#crash(1, servers))],
       [faults.massCrashes, () => this.#crashAtLeastHalf()],
       [faults.leaves, () => this.#shuffledProcesses()[0]?.leave()],
       [faults.shutdowns, () => this.#shutDown()],
       [faults.resizes, () => this.#resize()],
       [faults.powerCuts, () => this.#cutPower(null)],
-      [laterMoments.length, () => this.#aim(laterMoments.pop()!)],
+      [laterMoments.length, () => this.#provokeAndCut(laterMoments.pop()!)],
       [faults.fullDisks, () => this.#fillDisk()],
       [faults.rots, () => this.#injectDiskFault((servers) => this.#rot(servers))],
       [faults.diskLosses, () => this.#injectDiskFault((servers) => this.#loseDisk(servers))],
@@ -111,17 +105,45 @@ export class DurableFaultInjector {
 
   /** Ends the faults that last. */
   heal(): void {
-    this.#aims.length = 0;
+    this.#aimer.clear();
     for (const repair of this.#repairs) repair();
     this.#repairs.clear();
   }
 
+  /** Must be called at each moment that a process reaches. */
+  strikeIfAimed(moment: Moment, process: DurableProcess): void {
+    this.#aimer.reach(moment, process);
+  }
+
+  /** Injects a fault now, or at the next of the run's moments. */
+  #injectOrAim(fault: ServerFault): void {
+    const world = this.#world;
+    if (this.#faults.aimedCuts === 0 || !this.#random.chance(AIMED_FAULT_SHARE)) {
+      return fault(this.#shuffledServers());
+    }
+    const moment = this.#pick(this.#faults.moments);
+    const aim: Aim = {
+      moment,
+      strike: (trigger) => {
+        world.note(`reaches the moment of an aimed fault: ${moment}`, trigger.number);
+        const servers = this.#shuffledServers();
+        if (!this.#random.chance(TRIGGER_HIT_SHARE)) return fault(servers);
+        const rankOf = ({ process }: Server) => process === trigger ? 0 : 1;
+        fault(servers.sort((a, b) => rankOf(a) - rankOf(b)));
+      },
+    };
+    this.#aimer.add(aim);
+    const remainingMs = world.options.faultPeriodMs - world.time.nowMs;
+    world.time.after(Math.min(MAX_AIM_MS, remainingMs / 2), () => {
+      if (this.#aimer.remove(aim)) fault(this.#shuffledServers());
+    });
+  }
+
   // --- The network
 
-  #partition(): void {
+  #partition(servers: readonly Server[]): void {
     const { network, counts } = this.#world;
     const mode = this.#pick(this.#faults.partitionModes);
-    const servers = this.#shuffledServers();
     const size = mode === "isolate" ? 1 : 1 + this.#random.below(Math.ceil(servers.length / 2));
     const side = servers.slice(0, size);
     const machines = new Set(side.map(({ machine }) => machine));
@@ -149,8 +171,7 @@ export class DurableFaultInjector {
   }
 
   /** Cuts the link between two machines, in one direction or in both. */
-  #cutLink(): void {
-    const [a, b] = this.#shuffledServers();
+  #cutLink([a, b]: readonly Server[]): void {
     if (a === undefined || b === undefined) return;
     const durationMs = this.#random.between(0, this.#faults.partitionMaxMs);
     const isOneWay = this.#random.chance(0.5);
@@ -178,8 +199,8 @@ export class DurableFaultInjector {
     );
   }
 
-  #suspectFalsely(): void {
-    const [suspect, ...others] = this.#shuffledProcesses();
+  #suspectFalsely(servers: readonly Server[]): void {
+    const [suspect, ...others] = processesOf(servers);
     if (suspect === undefined) return;
     for (const process of this.#random.chance(0.5) ? others : others.slice(0, 1)) {
       this.#world.note(`loses its connection to ${suspect.name}`, process.number);
@@ -189,8 +210,8 @@ export class DurableFaultInjector {
 
   // --- Processes
 
-  #pause(): void {
-    const [process] = this.#shuffledProcesses();
+  #pause(servers: readonly Server[]): void {
+    const [process] = processesOf(servers);
     if (process === undefined) return;
     const durationMs = this.#random.between(0, this.#faults.pauseMaxMs);
     this.#world.counts.paused++;
@@ -220,8 +241,8 @@ export class DurableFaultInjector {
     makeSick(this.#world, this.#pick(this.#cluster.servers), sickness, durationMs);
   }
 
-  #crash(count: number): void {
-    const running = this.#shuffledServers().filter(({ process }) => process !== null);
+  #crash(count: number, servers: readonly Server[] = this.#shuffledServers()): void {
+    const running = servers.filter(({ process }) => process !== null);
     for (const server of running.slice(0, count)) {
       this.#crashServer(server, this.#operator.drawDownTime());
     }
@@ -272,17 +293,22 @@ export class DurableFaultInjector {
   // --- Power
 
   /** Waits for a moment, and provokes it unless it comes by itself. */
-  #aim(moment: Moment): void {
+  #provokeAndCut(moment: Moment): void {
+    const world = this.#world;
     if (moment === "roster") this.#resize();
-    else if (moment !== "delivery" && RESUMPTION_MOMENTS.includes(moment)) this.#crash(1);
-    this.#aims.push(moment);
+    else if (moment === "learner") makeLearner(world, this.#shuffledServers());
+    else if (moment === "truncation") divergeLogs(world, this.#shuffledServers(), this.#random);
+    else if (moment === "copy") {
+      moveToCopy(world, this.#cluster, this.#listSpare(this.#shuffledServers()));
+    } else if (moment !== "delivery" && RESUMPTION_MOMENTS.includes(moment)) this.#crash(1);
+    this.#aimCut(moment);
   }
 
-  /** Must be called at each moment that a process reaches. */
-  strikeIfAimed(moment: Moment, process: DurableProcess): void {
-    const index = this.#aims.indexOf(moment);
-    if (index === -1 || !this.#random.chance(STRIKE_PROBABILITIES[moment])) return;
-    this.#aims.splice(index, 1);
+  #aimCut(moment: Moment): void {
+    this.#aimer.add({ moment, strike: (trigger) => this.#strikeCut(moment, trigger) });
+  }
+
+  #strikeCut(moment: Moment, process: DurableProcess): void {
     this.#world.counts.aimedCuts++;
     this.#world.note(`reaches the moment of an aimed power cut: ${moment}`, process.number);
     const server = this.#cluster.servers.find((each) => each.process === process)!;
@@ -320,7 +346,7 @@ export class DurableFaultInjector {
   #repeatCut(): void {
     const moments = this.#faults.moments.filter((moment) => RESUMPTION_MOMENTS.includes(moment));
     if (!this.#random.chance(this.#faults.repeatedCutRate)) return;
-    this.#aims.push(this.#pick(moments.length > 0 ? moments : RESUMPTION_MOMENTS));
+    this.#aimCut(this.#pick(moments.length > 0 ? moments : RESUMPTION_MOMENTS));
   }
 
   // --- Disks
@@ -335,11 +361,14 @@ export class DurableFaultInjector {
   }
 
   /** The fault spares the disks that the group needs for a majority. */
-  #injectDiskFault(fault: DiskFault): void {
-    const inject: DiskFault = (servers) =>
-      fault(servers.filter((server) => this.#operator.canSpare([server])));
+  #injectDiskFault(fault: ServerFault): void {
+    const inject: ServerFault = (servers) => fault(this.#listSpare(servers));
     if (this.#random.chance(this.#faults.outageDamageRate)) this.#deferredDiskFaults.push(inject);
     else inject(this.#shuffledServers());
+  }
+
+  #listSpare(servers: readonly Server[]): Server[] {
+    return servers.filter((server) => this.#operator.canSpare([server]));
   }
 
   #rot([server]: readonly Server[]): void {
@@ -371,7 +400,7 @@ export class DurableFaultInjector {
       !disk.hasLostPower && disk.completedCommit > (unnoticedCommits.get(disk) ?? Infinity);
     const { recoveries } = world.counts;
     world.note("all disks are backed up");
-    const restore: DiskFault = (servers) => {
+    const restore: ServerFault = (servers) => {
       if (world.counts.recoveries > recoveries) return;
       for (const server of servers) {
         if (!backups.has(server) || !this.#operator.canSpare([server])) continue;
@@ -393,7 +422,7 @@ export class DurableFaultInjector {
     const world = this.#world;
     const { disk: original } = server;
     const { recoveries } = world.counts;
-    const putBack: DiskFault = (servers) => {
+    const putBack: ServerFault = (servers) => {
       if (!servers.includes(server) || server.disk !== copy) return;
       if (world.counts.recoveries > recoveries) return;
       world.counts.returnedOriginals++;
@@ -444,6 +473,10 @@ export class DurableFaultInjector {
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   const remaining = [...items];
   return items.map(() => remaining.splice(random.below(remaining.length), 1)[0]!);
+}
+
+function processesOf(servers: readonly Server[]): DurableProcess[] {
+  return servers.flatMap(({ process }) => process ?? []);
 }
 
 function formatNames(servers: readonly Server[]): string {

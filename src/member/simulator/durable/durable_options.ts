@@ -28,8 +28,9 @@ import { MEMBER_FAULT_KNOBS, MEMBER_LOAD_KNOBS, MEMBER_PLAN_KNOBS } from "../mem
 import type { DurableParts } from "./durable_parts.ts";
 
 /**
- * The moments at which a power cut can be aimed.
+ * The moments at which a fault can be aimed.
  *
+ * - `write`: a process has written something, and begins to wait for its sync.
  * - `sync`: inside a sync, after the turn's earlier datagrams have left.
  * - `delivery`: a message has been delivered for the first time.
  * - `vote`: a `freeze`, `frozen` or `accept` has been sent.
@@ -37,11 +38,16 @@ import type { DurableParts } from "./durable_parts.ts";
  * - `decision`: a view has been stored for the first time.
  * - `view`: a member has sent its first acknowledgement in a view.
  * - `catch-up`: a process has applied a reply to a fetch.
+ * - `truncation`: a process has synced a log that lacks a former entry, or that has entries of a view
+ *   that it hasn't stored.
  * - `snapshot`: a snapshot is being installed.
+ * - `learner`: a learner has stored its view, or applied a reply to a fetch.
+ * - `copy`: an unconfirmed copy has synced something, or sent a vote.
  * - `bootstrap`: a process has synced something before it has been in any view.
  * - `roster`: a process has synced a proposal or a view that changes the roster.
  */
 export const MOMENTS = [
+  "write",
   "sync",
   "delivery",
   "vote",
@@ -49,7 +55,10 @@ export const MOMENTS = [
   "decision",
   "view",
   "catch-up",
+  "truncation",
   "snapshot",
+  "learner",
+  "copy",
   "bootstrap",
   "roster",
 ] as const;
@@ -160,7 +169,8 @@ export const DISK_KNOBS = {
     "--cut-at",
     someOf({ metavar: "MOMENT", noun: "moment", keywords: MOMENTS }),
     MOMENTS,
-    `Moments for aimed power cuts: ${MOMENTS.join(", ")} (default: all)`,
+    "Moments for aimed power cuts, and with those for half of the crashes, pauses, partitions, " +
+      `link cuts and false suspicions: ${MOMENTS.join(", ")} (default: all)`,
   ),
   singleCutRate: fault(
     "--single-cuts",

@@ -18,7 +18,6 @@ import type {
   NamedGroupEvent,
 } from "../../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
-import { coordinatorOf } from "../../../multicast/protocol/views/view_change.ts";
 import { TCP_RETRANSMIT_MS } from "../../../multicast/simulator/simulated_connection.ts";
 import type { Connection } from "../../../multicast/wire/channel_connections.ts";
 import { SimulatedHost, startClock } from "../../../simulation/simulator/simulated_host.ts";
@@ -32,7 +31,6 @@ import {
   type DurableMessage,
   type FetchRequest,
   isPathProbe,
-  type PaxosBody,
   type PaxosMessage,
 } from "../../protocol/durable/messages.ts";
 import { KEEPS_ITS_DATA } from "../../protocol/durable/rollback.ts";
@@ -42,7 +40,7 @@ import {
   type Roster,
   votersOf,
 } from "../../protocol/durable/roster.ts";
-import { type MemberState, StorageError, type Vote } from "../../protocol/durable/store.ts";
+import { type MemberState, StorageError } from "../../protocol/durable/store.ts";
 import { finishDurableTurn, type TurnHost } from "../../protocol/durable/turn.ts";
 import {
   decodeDurableMessage,
@@ -146,6 +144,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   #heartbeatCount = 0;
   #acknowledgedView = -1;
   #lastVote = "";
+  #syncedTruncationCount = 0;
   /** That of the latest fetch. */
   #connection: FetchConnection | null = null;
 
@@ -170,7 +169,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.#addresses = new MemberAddresses(launch.contacts);
     this.#codec = new GroupNetwork({
       order: DURABLE_ORDER,
-      send: (to, bytes) => this.#transmit(to, "frame", this.#allocator.copy(bytes)),
+      send: (to, bytes) => this.#sendFrame(to, bytes),
       connect: world.options.connectionFates && ((...request) => this.#connect(...request)),
     });
     this.number = processes.push(this) - 1;
@@ -184,6 +183,12 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     this.program = new SimulatedDurableProgram(world, this);
     const listed = launch.contacts.map(({ name }) => name);
     world.record({ event: "started", process: this.number, name: contact.name, listed });
+    world.recorder.recordStart({
+      process: this.number,
+      name: this.name,
+      id: this.id,
+      isOld: this.isOld,
+    }, disk);
     if (this.store.isCopy !== disk.cached.isCopy) {
       const verdict = this.store.isCopy
         ? "its own directory for a copy"
@@ -381,6 +386,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   /** The protocol's `commit` is called when the sync ends, so a crash before then finds it undone. */
   #blockInSync(): void {
     const world = this.#world;
+    this.reach("write");
     const syncMs = world.drawDuration(world.options.faults.syncMaxMs) + this.disk.extraSyncMs;
     this.#hasWaitedForSync = true;
     this.#continueAfter(this.#blockedMs + syncMs);
@@ -453,10 +459,15 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const snapshotIndex = snapshot?.index ?? 0;
     if (this.snapshotIndices.at(-1) !== snapshotIndex) this.snapshotIndices.push(snapshotIndex);
     if (view === null) return this.reach("bootstrap");
-    this.#recordAcceptance(view, vote);
     const isNewView = view.number !== previous?.view?.number || groupId !== previous.groupId;
     if (isNewView) this.#recordView(groupId!, view);
     if (view.number === 0) this.reach("bootstrap");
+    if (isNewView && learnersOf(view).some(({ id }) => id === this.id)) this.reach("learner");
+    if (state.isUnconfirmedCopy) this.reach("copy");
+    const isAheadOfView = viewAt(state.viewStarts, this.store.lastIndex) > view.number;
+    const isTruncated = this.store.truncationCount > this.#syncedTruncationCount;
+    this.#syncedTruncationCount = this.store.truncationCount;
+    if (isAheadOfView || isTruncated) this.reach("truncation");
     const oldRoster = isNewView ? previous?.view?.roster : vote.accepted?.successor.roster;
     if (oldRoster !== undefined && !areRostersEqual(oldRoster, view.roster)) this.reach("roster");
   }
@@ -472,9 +483,6 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       learners: learnersOf(view).map(({ id }) => id % 2 ** 16 - 1),
       voters: votersOf(view.roster).map(({ name }) => name),
       baseIndex: view.baseIndex,
-      hasCutEntries: this.store.lastIndex > view.baseIndex &&
-        this.store.firstIndex <= view.baseIndex + 1 &&
-        viewAt(this.store.state!.viewStarts, view.baseIndex + 1) < view.number,
     });
     if (this.#launch.onViewStored(group, view)) this.reach("decision");
   }
@@ -531,7 +539,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     const isEncoded = message.type !== "heartbeat" ||
       ++this.#heartbeatCount % ENCODE_INTERVAL === 0;
     const type = message.type === "paxos" ? message.body.type : message.type;
-    if (message.type === "paxos") this.#recordBallot(message.view, to.name, message.body);
+    this.#world.recorder.recordSent(this.number, message);
     this.#transmit(
       to,
       type,
@@ -544,43 +552,21 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     }
   }
 
-  #recordVote({ view, body }: PaxosMessage): void {
+  #recordVote({ view, body, isUnconfirmedCopy }: PaxosMessage): void {
     if (body.type === "decided" || body.type === "outbid") return;
     const { type, ballot } = body;
     const summary = `${type} ${view} ${ballot}`;
     if (summary !== this.#lastVote) {
-      const { promisedBallot, accepted } = this.disk.synced.state!.vote;
       this.#lastVote = summary;
-      this.#world.record({
-        event: "voted",
-        process: this.number,
-        type,
-        view,
-        ballot,
-        promisedBallot,
-        acceptedBallot: accepted?.ballot ?? 0,
-      });
+      this.#world.record({ event: "voted", process: this.number, type, view, ballot });
     }
     this.reach(type === "propose" ? "proposal" : "vote");
+    if (isUnconfirmedCopy) this.reach("copy");
   }
 
-  /** A coordinator accepts its own value by proposing it. */
-  #recordAcceptance({ number, roster }: DurableView, { accepted }: Vote): void {
-    if (accepted === null) return;
-    const isOwn = votersOf(roster)[coordinatorOf(accepted.ballot)]?.name === this.name;
-    this.#recordBallot(number, null, { ...accepted, type: isOwn ? "propose" : "accept" });
-  }
-
-  #recordBallot(view: number, to: string | null, body: PaxosBody): void {
-    const { groupId, isUnconfirmedCopy } = this.store.state!;
-    this.#world.ballots.push({
-      group: groupId!,
-      view,
-      from: this.name,
-      to,
-      body,
-      isUnconfirmedCopy,
-    });
+  #sendFrame(to: Member, bytes: Uint8Array): void {
+    this.#world.recorder.recordFrame(this.number, this.disk);
+    this.#transmit(to, "frame", this.#allocator.copy(bytes));
   }
 
   #transmit(to: Member, type: MessageType, datagram: Datagram): void {
@@ -609,7 +595,9 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       const message = isEncoded ? decodeDurableMessage(datagram) : datagram as DurableMessage;
       this.#addresses.observe(message, source);
       const known = this.isOld ? asOldRelease(message) : message;
-      if (known !== null) group.receive(known, now);
+      if (known === null) return;
+      this.#world.recorder.recordReceived(this.number, known);
+      group.receive(known, now);
     });
   }
 
@@ -663,6 +651,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
     };
     const serve = (group: DurableGroup) => {
       const reply = group.serve(decodeFetchRequest(decodeValue(encodedRequest)), provider.now);
+      world.recorder.recordServed(provider.number, reply);
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
       if (isDropped(encodedReply, provider, this)) return;
@@ -671,7 +660,9 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       const deliver = (own: DurableGroup) => {
         connection.receivedPackets = null;
         own.receiveFetchReply(requestId, decodeFetchReply(decodeValue(encodedReply)), this.now);
-        if (!isPathProbe(request)) this.reach("catch-up");
+        if (isPathProbe(request)) return;
+        this.reach("catch-up");
+        if (own.isLearner) this.reach("learner");
       };
       world.time.after(
         holdMs + roundTripMs() / 2,

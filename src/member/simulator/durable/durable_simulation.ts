@@ -6,7 +6,8 @@
 import type { Costs } from "../../../simulation/simulator/costs.ts";
 import type { SkippedEvent } from "../../../simulation/simulator/plan_outcomes.ts";
 import type { WorldResult } from "../../../simulation/simulator/world_simulation.ts";
-import type { DurableBallotEvent, DurableHistory } from "../../history/durable_history.ts";
+import type { DurableHistory } from "../../history/durable_history.ts";
+import type { DurableStep } from "../../history/durable_steps.ts";
 import { MemberPlan } from "../member_plan.ts";
 import { Cluster } from "./cluster.ts";
 import { DurableFaultInjector } from "./durable_fault_injector.ts";
@@ -27,7 +28,7 @@ export const DURABLE_COSTS = {
 export interface DurableSimulationResult
   extends WorldResult, Pick<Resumption, "unsettled" | "garbage" | "slowFailover" | "badRollback"> {
   readonly history: DurableHistory;
-  readonly ballots: readonly DurableBallotEvent[];
+  readonly steps: readonly DurableStep[];
   readonly faults: DurableCounts;
   readonly costs: Costs;
   readonly skipped: readonly SkippedEvent[];
@@ -67,13 +68,13 @@ export class DurableSimulation extends DurableWorld {
     if (majorityMs !== null) costs.majority = majorityMs / 1000;
     if (settleMs !== null) costs.rejoin = settleMs / 1000;
     if (seconds > 0) costs.datagrams = this.network.sentCount / seconds / this.options.members;
-    const { history, ballots, counts: faults } = this;
+    const { history, recorder: { steps }, counts: faults } = this;
     // After held messages, the costs would measure the scheduler rather than the protocol.
     const hasCosts = this.options.faults.holdRate === 0;
     return {
       ...this.outcome,
       history,
-      ballots,
+      steps,
       faults,
       unsettled,
       garbage,

@@ -2,6 +2,7 @@
 
 import { Random } from "../../../base/random.ts";
 import { drawTimingFaults, withBacklog } from "../timing_swarm.ts";
+import { drawAimedRun, isAimedSeed } from "./aimed_swarm.ts";
 import { drawAsynchronousRun, isAsynchronousSeed } from "./asynchronous_swarm.ts";
 import {
   defaultDurableRun,
@@ -83,6 +84,7 @@ export function drawDurableRun(seed: number): DurableSimulationOptions {
 function drawRunWithoutReads(seed: number): DurableSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   if (isAsynchronousSeed(seed)) return drawAsynchronousRun(seed, random);
+  if (isAimedSeed(seed)) return drawAimedRun(seed, random);
   if (new Random([seed, LONG_RUN_STREAM]).chance(LONG_RUN_SHARE)) return longRun(seed);
   if (isFailoverSeed(seed)) return drawFailoverRun(seed, random);
   const chance = (probability = 0.5) => random.chance(probability);
@@ -317,10 +319,10 @@ function drawFailoverRun(seed: number, random: Random): DurableSimulationOptions
 
 /**
  * Whether a run's faults rely on its timing, so that regions and other delays would mask them: it
- * has the message scheduler, times a failover, or needs syncs that are slower than the network.
+ * has the message scheduler or aimed faults, times a failover, or needs syncs that are slower than the network.
  */
 export function hasOwnTiming(seed: number): boolean {
-  return isAsynchronousSeed(seed) || isFailoverSeed(seed) ||
+  return isAsynchronousSeed(seed) || isAimedSeed(seed) || isFailoverSeed(seed) ||
     drawProfile(new Random([seed, OPTIONS_STREAM])) === "votes";
 }
 

@@ -5,16 +5,13 @@ import type { Random } from "../../../base/random.ts";
 import { PlanOutcomes } from "../../../simulation/simulator/plan_outcomes.ts";
 import { randomStream } from "../../../simulation/simulator/streams.ts";
 import { WorldSimulation } from "../../../simulation/simulator/world_simulation.ts";
-import type {
-  DurableBallotEvent,
-  DurableEvent,
-  UntimedDurableEvent,
-} from "../../history/durable_history.ts";
+import type { DurableEvent, UntimedDurableEvent } from "../../history/durable_history.ts";
 import type { MessageNumber, ProcessNumber } from "../../history/member_history.ts";
 import { MachineNetwork } from "../machine_network.ts";
 import { type DurableSimulationOptions, zeroDurableCounts } from "./durable_options.ts";
 import { type DurableParts, REAL_DURABLE_PARTS } from "./durable_parts.ts";
 import { MessageScheduler } from "./message_scheduler.ts";
+import { StepRecorder } from "./step_recorder.ts";
 
 /** The IDs of the PRNG streams. */
 const NETWORK_STREAM = 1;
@@ -43,7 +40,7 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   readonly network: MachineNetwork;
   readonly scheduler: MessageScheduler;
   readonly history: DurableEvent[] = [];
-  readonly ballots: DurableBallotEvent[] = [];
+  readonly recorder: StepRecorder;
   /** The messages that any program has delivered. */
   readonly deliveredMessages = new Set<MessageNumber>();
   /** The number of messages that the programs have sent. */
@@ -57,6 +54,7 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
     this.clockRandom = randomStream(options, CLOCK_STREAM);
     this.network = new MachineNetwork(this, randomStream(options, NETWORK_STREAM));
     this.scheduler = new MessageScheduler(this, randomStream(options, SCHEDULER_STREAM));
+    this.recorder = new StepRecorder(this.time, options.stateBytes);
   }
 
   get isFaultPeriod(): boolean {
@@ -85,7 +83,9 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   }
 
   record(event: UntimedDurableEvent): void {
-    this.history.push({ ...event, at: this.time.nowMs });
+    const timed = { ...event, at: this.time.nowMs };
+    this.history.push(timed);
+    this.recorder.recordEvent(timed);
     if (event.event === "ended") this.counts[COUNTER_BY_EXIT_KIND[event.how]]++;
     if (event.event !== "delivered") return;
     this.counts.delivered++;

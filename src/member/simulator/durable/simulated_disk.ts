@@ -38,7 +38,7 @@ export interface Database {
   readonly isCopy: boolean;
 }
 
-const EMPTY_DATABASE: Database = {
+export const EMPTY_DATABASE: Database = {
   state: null,
   firstIndex: 1,
   entries: [],
@@ -73,6 +73,8 @@ export class SimulatedDisk {
   extraSyncMs: Millis = 0;
   /** Whether the disk is a restored backup, on which no process has been in a view yet. */
   isRestored = false;
+  /** Called whenever a power cut may leave something else than before. */
+  onChange: () => void = () => {};
 
   constructor(random: Random, counts: DurableCounts) {
     this.#random = random;
@@ -109,6 +111,11 @@ export class SimulatedDisk {
     ];
   }
 
+  /** Returns a published snapshot, unless a power cut may lose it. */
+  findDurableFile(name: string): Uint8Array | undefined {
+    return this.files.has(name) ? this.#syncedFiles.get(name) : undefined;
+  }
+
   syncFolder(): void {
     this.#syncedFiles = new Map(this.files);
   }
@@ -119,6 +126,7 @@ export class SimulatedDisk {
     if (this.cached !== this.synced && random.chance(0.3)) this.synced = this.cached;
     if (this.cached !== this.synced) this.#counts.lostWrites++;
     this.cached = this.synced;
+    this.onChange();
     this.sentinels.losePower();
     this.commitMarker = null;
     this.hasLostPower = true;
@@ -208,6 +216,7 @@ export class SimulatedStore implements DurableStore {
   state: MemberState | null;
   firstIndex: number;
   hasUnsyncedChanges = false;
+  truncationCount = 0;
 
   constructor(disk: SimulatedDisk, observer: StoreObserver, now: () => Millis = () => 0) {
     this.#disk = disk;
@@ -261,6 +270,7 @@ export class SimulatedStore implements DurableStore {
   truncate(index: number): void {
     assert(index >= this.firstIndex - 1, "only stored entries are truncated");
     this.#entries.splice(index + 1 - this.firstIndex);
+    this.truncationCount++;
     this.hasUnsyncedChanges = true;
   }
 
@@ -289,6 +299,7 @@ export class SimulatedStore implements DurableStore {
     disk.synced = disk.cached;
     disk.completedCommit = disk.synced.commitCount;
     disk.hasLostPower = false;
+    disk.onChange();
     if (isCommit && this.#copyDetector.isAdvanceDue(this.state !== previous, this.#now())) {
       this.#copyDetector.advance(disk.completedCommit, this.#now());
     }
@@ -363,6 +374,7 @@ export class SimulatedStore implements DurableStore {
   keepSnapshots(snapshots: readonly SnapshotInfo[]): void {
     const names = snapshots.map(fileName);
     this.#disk.files = new Map([...this.#disk.files].filter(([name]) => names.includes(name)));
+    this.#disk.onChange();
   }
 
   get #viewKey(): string {

@@ -121,6 +121,7 @@ Deno.test("histories that an unnoticed rollback has forked are never merged", ()
   scene.send("a");
   scene.switchOff("ab");
   disk.cached = disk.synced = synced;
+  scene.recorder.recordRollback(disk);
   disk.sentinels = sentinels;
   scene.isChecked = false;
   scene.start("bc");

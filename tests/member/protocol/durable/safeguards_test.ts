@@ -26,7 +26,11 @@ function runningVoter() {
   const logs = new Map<string, DurableLog>();
   const factories = {
     ...DEFAULT_DURABLE_FACTORIES,
-    makeLog: (store, state) => logs.getOrInsert(state.name, new DurableLog(store, state)),
+    makeLog: (store, state) => {
+      const log = new DurableLog(store, state);
+      logs.getOrInsert(state.name, log);
+      return log;
+    },
   };
   const scene = new Scene({
     parts: {

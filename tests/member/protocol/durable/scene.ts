@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { checkDurable } from "../../../../src/member/checkers/check_durable.ts";
+import { InvariantsChecker } from "../../../../src/member/checkers/invariants/check_invariants.ts";
 import type { ChangeResult } from "../../../../src/member/protocol/durable/membership.ts";
 import type { RosterChange } from "../../../../src/member/protocol/durable/roster.ts";
 import { Cluster, type Server } from "../../../../src/member/simulator/durable/cluster.ts";
@@ -14,6 +15,8 @@ import { DurableWorld } from "../../../../src/member/simulator/durable/durable_w
 
 /** Members have one-letter names, and a string such as "ab" stands for several. */
 export class Scene extends DurableWorld {
+  readonly #invariants = new InvariantsChecker();
+
   readonly cluster: Cluster = new Cluster(this);
   /** Off in a scenario with more faults than the guarantees allow. */
   isChecked = true;
@@ -36,7 +39,9 @@ export class Scene extends DurableWorld {
     this.time.at(endMs, () => {});
     while (this.time.nowMs < endMs) this.time.step();
     assert.equal(this.outcome.defect, null);
-    if (this.isChecked) assert.deepEqual(checkDurable(this.history), []);
+    if (!this.isChecked) return;
+    assert.equal(this.#invariants.check(this.recorder.steps), null);
+    assert.deepEqual(checkDurable(this.history), []);
   }
 
   start(names: string): void {
