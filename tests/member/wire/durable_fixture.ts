@@ -11,11 +11,7 @@ import type {
 const ID = "0123456789abcdef".repeat(2);
 const CONTACT = { name: "a", host: "a.example", port: 7000 };
 const MEMBER = { ...CONTACT, id: 2 ** 32 - 1, incarnation: 3 };
-const ROSTER = [
-  { ...CONTACT, diskId: ID },
-  { ...CONTACT, name: "b", diskId: null },
-  { ...CONTACT, name: "c", diskId: ID, absentAfter: 4, copyAdmittedIn: 2 },
-];
+const ROSTER = [{ ...CONTACT, diskId: ID }, { ...CONTACT, name: "b", diskId: null }];
 export const SUCCESSOR = {
   members: [MEMBER],
   roster: ROSTER,
@@ -25,7 +21,12 @@ export const SUCCESSOR = {
   time: 0,
 };
 
-const WITH_LEARNER = { ...SUCCESSOR, learners: [MEMBER], copies: ["a"] };
+const WITH_LEARNER = {
+  ...SUCCESSOR,
+  learners: [MEMBER],
+  copies: ["a"],
+  roster: [{ ...CONTACT, diskId: ID, absentAfter: 4, copyAdmittedIn: 2 }],
+};
 
 export const HEARTBEAT: Heartbeat = {
   type: "heartbeat",

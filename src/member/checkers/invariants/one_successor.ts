@@ -153,6 +153,8 @@ function findRegression({ before, after }: Sync): Fault {
     return `took back its promise of ballot ${promisedBallot} in view ${view}`;
   }
   if (vote.accepted?.ballot === accepted?.ballot) return null;
+  // A copy may have forgotten its acceptance anyway.
+  if (after.state.isUnconfirmedCopy && !before.state.isUnconfirmedCopy) return null;
   if (vote.accepted === null || vote.accepted.ballot < (accepted?.ballot ?? 0)) {
     return `took back its acceptance of ballot ${accepted!.ballot} in view ${view}`;
   }

@@ -238,7 +238,9 @@ export class CatchUp {
     const { entries, viewStarts, view, lastIndex } = reply;
     if (view.number < Math.max(log.viewNumber, log.lastView)) return false;
     const isLater = view.number > log.viewNumber;
-    if (view.baseIndex < Math.max(log.baseIndex, isLater ? log.highestCommitIndex : 0)) return false;
+    if (view.baseIndex < Math.max(log.baseIndex, isLater ? log.highestCommitIndex : 0)) {
+      return false;
+    }
     let index = after;
     for (const entry of entries) {
       const entryView = viewAt(viewStarts, ++index);

@@ -10,7 +10,7 @@ import {
   type DurableFactories,
   DurableGroup,
 } from "../../protocol/durable/durable_group.ts";
-import type { DurableLog } from "../../protocol/durable/durable_log.ts";
+import { DurableLog } from "../../protocol/durable/durable_log.ts";
 import { ForwardedQueue } from "../../protocol/durable/forwarded_queue.ts";
 import { LearnerView } from "../../protocol/durable/learner_view.ts";
 import { readSenderId } from "../../protocol/durable/log_entry.ts";
@@ -296,6 +296,17 @@ class ReadWithoutQuorum extends ReadBarrier {
   }
 }
 
+class ForgottenCommits extends DurableLog {
+  override get highestCommitIndex(): number {
+    return this.committedIndex;
+  }
+}
+
+function planUnmarkedCopies(...args: Parameters<typeof planView>): ViewPlan | null {
+  const plan = planView(...args);
+  return plan && { ...plan, copies: [] };
+}
+
 class ReadBeforeDelivery extends ReadBarrier {
   override release(): void {
     super.release(Number.MAX_SAFE_INTEGER);
@@ -420,6 +431,21 @@ const BUGS: readonly DurableBug[] = [
       "a restored backup counts towards a majority, although it has forgotten its later votes",
     caughtBy: "one-view",
     parts: withStore((store) => withOverrides(store, { isCopy: false })),
+  },
+  {
+    name: "original-votes",
+    explanation:
+      "a directory counts towards a majority after its copy has run, although it lacks " +
+      "what the copy has acknowledged",
+    caughtBy: "disk-identity",
+    parts: withFactories({ planView: planUnmarkedCopies }),
+  },
+  {
+    name: "forgotten-commits",
+    explanation: "a restart forgets the commit index, so a majority of reverted disks overwrites " +
+      "the only copy of delivered messages",
+    caughtBy: "rollback",
+    parts: withFactories({ makeLog: (...args) => new ForgottenCommits(...args) }),
   },
   {
     name: "log-cut-at-damage",

@@ -260,7 +260,6 @@ export class DurableOperator {
       if (server.disk === disk && this.#cluster.servers.includes(server)) this.#wipe(server);
     });
   }
-
 }
 
 /** Opens the disk of a stopped member, after making room on it. */

@@ -197,7 +197,12 @@ export const DISK_KNOBS = {
     0,
     "How often a disk is replaced by an empty one",
   ),
-  restores: fault("--restores", FAULT_COUNT, 0, "How often a disk is restored from a backup; the original may return later"),
+  restores: fault(
+    "--restores",
+    FAULT_COUNT,
+    0,
+    "How often a disk is restored from a backup; the original may return later",
+  ),
   drills: fault(
     "--backup-drills",
     FAULT_COUNT,

@@ -62,7 +62,8 @@ export class DurableSimulation extends DurableWorld {
 
   /** Returns the result, once `advance` has returned true. */
   result(): DurableSimulationResult {
-    const { unsettled, garbage, slowFailover, badRollback, majorityMs, settleMs } = this.#monitor.result;
+    const { unsettled, garbage, slowFailover, badRollback, majorityMs, settleMs } =
+      this.#monitor.result;
     const seconds = this.virtualMs / 1000;
     const costs: Partial<Record<keyof typeof DURABLE_COSTS, number>> = {};
     if (majorityMs !== null) costs.majority = majorityMs / 1000;

@@ -1,10 +1,10 @@
 /**
  * Sends the disks of one member, a majority or all back in time, which breaks the protocol's
- * assumptions. The group may then lose writes, so the run's other checks end here. These remain:
+ * assumptions. The group may then lose writes, so the checks of its history end here, and those of
+ * its invariants once it does. These remain:
  *
  * - No disk loses a message that its member knew to be committed.
- * - The members of a running view have one history.
- * - All members resume, or one of them tells the operator how to keep its messages.
+ * - All members resume with one history, or one of them tells the operator how to keep its messages.
  * - If the most advanced disks return first, all members resume.
  */
 
@@ -83,7 +83,10 @@ export class RollbackMonitor {
       const backup = backups.get(server);
       if (backup !== undefined || random.chance(0.3)) {
         cluster.switchOff(server);
-        if (backup !== undefined) cluster.replaceDisk(server, backup);
+        if (backup !== undefined) {
+          cluster.replaceDisk(server, backup);
+          world.recorder.recordRollback(backup);
+        }
         this.#committed.set(server, this.#listRecordedCommits(server.disk));
       } else {
         this.#committed.set(server, []);

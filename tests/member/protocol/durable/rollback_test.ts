@@ -9,7 +9,8 @@ function takeSnapshots(scene: Scene, names: string): () => void {
   return () => {
     scene.switchOff(names);
     for (const [i, name] of [...names].entries()) {
-      scene.cluster.replaceDisk(scene.server(name), snapshots[i]!.clone());
+      scene.cluster.replaceDisk(scene.server(name), snapshots[i]!);
+      scene.recorder.recordRollback(snapshots[i]!);
     }
   };
 }
