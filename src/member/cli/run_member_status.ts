@@ -163,7 +163,7 @@ function describeOutdatedDisks(
       ? "To go on with all that the members have,"
       : `Start ${stopped}. If that is impossible, and any messages that are only at ${stopped} ` +
         "may be lost,",
-    `stop all members, and run this at ${best.name}, which has the most:`,
+    `stop all members, and run this at ${best.name}, which is the most advanced:`,
     `  mpcomm member recover ${shellQuote(best.path)}`,
   ].map(escapeControls).join("\n");
 }

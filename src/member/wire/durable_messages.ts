@@ -255,7 +255,7 @@ export const decodeFetchReply: (value: unknown) => FetchReply = messages<FetchRe
     forwardedSeq: optional(count),
     compareAt: optional(count),
   },
-  mismatch: { index: count },
+  mismatch: { index: count, view: optional(uint32) },
   snapshot: { snapshot: snapshotInfo },
   "snapshot-part": { bytes: bytes(MAX_FETCH_REPLY_BYTES) },
   unavailable: { padding },

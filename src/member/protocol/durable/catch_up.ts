@@ -14,7 +14,13 @@ import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { type DurableLog, viewAt } from "./durable_log.ts";
 import { FetchTimer } from "./fetch_timer.ts";
 import type { LearnerView } from "./learner_view.ts";
-import type { FetchReply, FetchRequest, Heartbeat, LogReply } from "./messages.ts";
+import {
+  type FetchReply,
+  type FetchRequest,
+  type Heartbeat,
+  type LogReply,
+  NO_VIEW,
+} from "./messages.ts";
 import type { DurableView } from "./roster.ts";
 import type { SnapshotInfo } from "./store.ts";
 
@@ -52,6 +58,8 @@ export interface CatchUpContext {
   learner(): LearnerView | null;
   /** Called with a later view, once the log has its history. */
   installView(view: DurableView, now: Millis): void;
+  /** Called if a later view lacks entries that this log knows to be committed. */
+  onLostCommits(): void;
   /** Overrides the size of replies, so that small simulated runs need several. */
   readonly fetchBytes?: number | undefined;
 }
@@ -223,6 +231,7 @@ export class CatchUp {
         return this.#appendEntries(provider, request.after, reply, now);
       case "mismatch":
         DURABLE_COVERAGE_POINTS.mismatch.hit();
+        this.#checkCommits(reply.view ?? NO_VIEW, reply.index);
         this.#mismatch = { providerId: provider.id, index: reply.index };
         return reply.index < request.after && reply.index >= this.#log.finalIndex;
       case "snapshot":
@@ -238,6 +247,7 @@ export class CatchUp {
     const { entries, viewStarts, view, lastIndex } = reply;
     if (view.number < Math.max(log.viewNumber, log.lastView)) return false;
     const isLater = view.number > log.viewNumber;
+    this.#checkCommits(view.number, view.baseIndex);
     if (view.baseIndex < Math.max(log.baseIndex, isLater ? log.highestCommitIndex : 0)) {
       return false;
     }
@@ -257,6 +267,12 @@ export class CatchUp {
     } else if (index < log.lastIndex) this.#mismatch = { providerId: provider.id, index };
     this.#context.learner()?.receive(provider, reply, index, now);
     return true;
+  }
+
+  /** @param index Up to here at most, this log is part of the history before the provider's view. */
+  #checkCommits(providerView: number, index: number): void {
+    const { viewNumber, highestCommitIndex } = this.#log;
+    if (providerView > viewNumber && index < highestCommitIndex) this.#context.onLostCommits();
   }
 
   #startDownload({ name }: Member, snapshot: SnapshotInfo): boolean {

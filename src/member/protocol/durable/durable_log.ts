@@ -10,7 +10,7 @@
 import { assert } from "../../../base/assert.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
 import { NO_VIEW } from "./messages.ts";
-import type { DurableView } from "./roster.ts";
+import { type DurableView, LINEAGE_LENGTH } from "./roster.ts";
 import {
   type DurableStore,
   type MemberState,
@@ -210,8 +210,9 @@ export class DurableLog {
     if (store.firstIndex === firstBefore) return hasMore;
     DURABLE_COVERAGE_POINTS.pruned.hit();
     const { viewStarts } = this.#state;
+    // Some earlier starts stay, so that a log that ends among the pruned entries can be compared.
     const oldestNeeded = viewStarts.findLastIndex((start) => start.index < store.firstIndex);
-    this.update({ viewStarts: viewStarts.slice(Math.max(0, oldestNeeded)) });
+    this.update({ viewStarts: viewStarts.slice(Math.max(0, oldestNeeded - LINEAGE_LENGTH)) });
     return hasMore;
   }
 

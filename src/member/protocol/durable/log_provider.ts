@@ -119,13 +119,23 @@ export class LogProvider {
     // The logs can't agree beyond this log's last entry from `afterView` or before.
     const nextStart = viewStarts.find((start) => start.view > afterView);
     const agreedIndex = Math.min(after, (nextStart?.index ?? lastIndex + 1) - 1);
-    if (agreedIndex < store.firstIndex - 1) return this.#offer(name, snapshot!, now);
-    if (agreedIndex < after || log.viewAt(after) !== afterView) {
-      return { type: "mismatch", index: Math.min(agreedIndex, after - 1) };
+    const isPruned = after < store.firstIndex - 1;
+    // A mismatch comes before a snapshot, which would hide that committed entries differ.
+    if (agreedIndex < after || (!isPruned && log.viewAt(after) !== afterView)) {
+      return { type: "mismatch", index: Math.min(agreedIndex, after - 1), view: view!.number };
     }
+    if (isPruned) return this.#offer(name, snapshot!, now);
     this.#holds.set(name, { index: after, snapshot: null, until: now + HOLD_MS });
     const entries = after < lastIndex ? store.read(after + 1, maxBytes) : [];
-    return { type: "log", entries, viewStarts, view: view!, lastIndex, committedIndex };
+    const firstNeeded = Math.max(0, viewStarts.findLastIndex((start) => start.index <= after));
+    return {
+      type: "log",
+      entries,
+      viewStarts: viewStarts.slice(firstNeeded),
+      view: view!,
+      lastIndex,
+      committedIndex,
+    };
   }
 
   /** Offers the snapshot that the process had started to download, or else the latest one. */

@@ -188,6 +188,7 @@ export class Membership {
       fetchedBytes: context.fetchedBytes,
       learner: context.learner,
       installView: (view, at) => this.#installView(view, at),
+      onLostCommits: () => this.#stopToKeepData(),
       fetchBytes: options.fetchBytes,
     });
     this.#resetViewChange();
@@ -287,7 +288,12 @@ export class Membership {
     if (from.id === this.#self.id || toName !== this.#self.name) return;
     const { settingsHash, directory } = this.#options;
     const conflict = findConflict(heartbeat, log.state, settingsHash) ??
-      findFork(heartbeat, log, this.#hasBeenMember, directory);
+      findFork(heartbeat, {
+        log,
+        isRunning: this.#isRunning,
+        hasBeenMember: this.#hasBeenMember,
+        directory,
+      });
     if (conflict !== null) {
       this.peers.forget(from.id);
       return this.#context.warn(`${from.name} at ${formatAddress(from)} is ignored: ${conflict}`);
@@ -606,7 +612,7 @@ export class Membership {
         ? `${name} has been removed from the group; to bring it back, run mpcomm member add, and ` +
           "start it with an empty data directory"
         : `this data directory no longer counts for ${name}, which has been replaced or added ` +
-          "again; to use this machine again, start it with an empty data directory",
+          "again; to use this machine again, move the directory aside, and start it with an empty one",
     );
   }
 

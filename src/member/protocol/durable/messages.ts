@@ -240,8 +240,8 @@ export interface LogReply {
 
 export type FetchReply =
   | LogReply
-  /** The logs differ at `after`, and can agree up to `index` at most. */
-  | { readonly type: "mismatch"; readonly index: number }
+  /** The logs can agree up to `index` at most. `view` is the provider's; older members omit it. */
+  | { readonly type: "mismatch"; readonly index: number; readonly view?: number | undefined }
   /** The entries have been pruned, and this snapshot replaces them. */
   | { readonly type: "snapshot"; readonly snapshot: SnapshotInfo }
   | { readonly type: "snapshot-part"; readonly bytes: Uint8Array }

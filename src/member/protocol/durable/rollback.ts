@@ -18,6 +18,16 @@ export const KEEPS_ITS_DATA = "this member stops to keep its data";
 /** Starts the reason for ignoring a process on the other side of a fork. */
 export const HISTORY_DIFFERS = "its history differs from this member's";
 
+/** What a process compares with the heartbeat of another. */
+export interface OwnHistory {
+  readonly log: DurableLog;
+  /** Whether the process is in a running view, and whether it has taken part in any view. */
+  readonly isRunning: boolean;
+  readonly hasBeenMember: boolean;
+  /** See `MembershipOptions`. */
+  readonly directory: string;
+}
+
 /** Whether the sender has seen this disk store more than it holds now. */
 export function provesRollback({ addressee }: Heartbeat, log: DurableLog): boolean {
   return addressee?.diskId === log.state.diskId &&
@@ -46,49 +56,48 @@ export function describeLostCommits({ finalIndex, state }: DurableLog, directory
     `have lost some of them, because their disks were rolled back. ${describeChoice(directory)}`;
 }
 
-/**
- * Returns why the sender's history can't be merged with this process's; null if it can.
- *
- * @param hasBeenMember Whether this process has taken part in a view.
- */
-export function findFork(
-  heartbeat: Heartbeat,
-  log: DurableLog,
-  hasBeenMember: boolean,
-  directory: string,
-): string | null {
-  if (provesFork(heartbeat, log, hasBeenMember)) {
-    const finding = `${HISTORY_DIFFERS}, because a disk was rolled back`;
-    return heartbeat.status.phase === "running"
-      ? `${finding}. ${describeChoice(directory)}`
-      : `${finding}; ${COMPARE_ADVICE}`;
+/** Returns why the sender's history can't be merged with this process's; null if it can. */
+export function findFork(heartbeat: Heartbeat, own: OwnHistory): string | null {
+  const hasOtherViews = hasOtherLineage(heartbeat, own.log.state);
+  if (!hasOtherViews && knowsOfLostCommits(heartbeat, own.log.state)) {
+    return "it has committed messages that this group has lost, because disks were rolled back; " +
+      "keep its data directory, and see its log for how to recover them";
   }
-  return knowsOfLostCommits(heartbeat, log.state)
-    ? "it has committed messages that this group has lost, because disks were rolled back; keep " +
-      "its data directory, and see its log for how to recover them"
-    : null;
+  if (!hasOtherViews && !hasRunOutdated(heartbeat, own)) return null;
+  const finding = `${HISTORY_DIFFERS}, because a disk was rolled back`;
+  return own.isRunning
+    ? `${finding}; ${COMPARE_ADVICE}`
+    : `${finding}. ${describeChoice(own.directory)}`;
 }
 
 /**
  * Whether the two have different views under one number. Logs are compared by view numbers, so the two
  * histories would otherwise pass for one.
  */
-function provesFork(heartbeat: Heartbeat, log: DurableLog, hasBeenMember: boolean): boolean {
-  const { status, lineage } = heartbeat;
-  const { view, progress } = log.state;
+function hasOtherLineage({ status, lineage }: Heartbeat, { view }: MemberState): boolean {
   if (view === null) return false;
-  // The lineages don't overlap, but one side has run with a disk that the other knows to be outdated.
-  if (status.view - view.number >= LINEAGE_LENGTH) {
-    return hasBeenMember && provesRollback(heartbeat, log);
-  }
-  if (view.number - status.view >= LINEAGE_LENGTH) {
-    return status.phase === "running" &&
-      progress.some((disk) => disk.diskId === status.diskId && disk.view > status.view);
-  }
   const commonView = Math.min(view.number, status.view);
   const ownHash = view.lineage[view.number - commonView];
   const otherHash = lineage[status.view - commonView];
   return ownHash !== undefined && otherHash !== undefined && ownHash !== otherHash;
+}
+
+/**
+ * Whether one side has run a view of its own with disks that the other, which has stopped, knows to be
+ * outdated. The lineages miss that if they don't overlap, or if that view went on from a snapshot of
+ * its members' memory.
+ */
+function hasRunOutdated(heartbeat: Heartbeat, own: OwnHistory): boolean {
+  const { from, status } = heartbeat;
+  const { view, progress } = own.log.state;
+  if (view === null) return false;
+  if (status.phase !== "running") {
+    return own.hasBeenMember && provesRollback(heartbeat, own.log) &&
+      !view.members.some(({ name }) => name === from.name);
+  }
+  // A heartbeat from a nearer view may just be late.
+  return !own.isRunning && view.number - status.view >= LINEAGE_LENGTH &&
+    progress.some((disk) => disk.diskId === status.diskId && disk.view > status.view);
 }
 
 /** The converse of `provesLostCommits`. The addressee's index is one that the sender saw committed. */

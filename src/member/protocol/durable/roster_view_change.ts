@@ -223,7 +223,8 @@ export class RosterViewChange {
     const { log, onLostCommits } = this.#context;
     // A process outside a running view always copies from the most advanced one.
     if (cut >= log.finalIndex) return cut <= log.lastIndex;
-    onLostCommits();
+    // A snapshot may have overtaken a proposal that its coordinator has since replaced.
+    if (cut < Math.max(log.highestCommitIndex, log.baseIndex)) onLostCommits();
     return false;
   }
 

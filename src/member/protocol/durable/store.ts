@@ -72,7 +72,7 @@ export interface MemberState {
    * view since.
    */
   readonly isUnconfirmedCopy: boolean;
-  /** The views of the log's entries, and of the entry before the first; oldest first. */
+  /** The views of the log's entries, and of at least one entry before them; oldest first. */
   readonly viewStarts: readonly ViewStart[];
   readonly snapshot: SnapshotInfo | null;
   /** What the other voters have stored, which exposes one that is restored from a backup. */

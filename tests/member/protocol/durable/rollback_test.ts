@@ -159,3 +159,24 @@ Deno.test("a directory whose copy has run completes no majority", () => {
   scene.start("a");
   for (const name of "abc") assert.deepEqual(scene.deliveredAt(name), [1]);
 });
+
+Deno.test("a newer disk keeps its commits after its own older state has resumed the group", () => {
+  for (const rounds of [0, 1, 30]) {
+    const scene = new Scene({ logBytes: 500 });
+    scene.start("abc");
+    const revert = takeSnapshots(scene, "abc");
+    scene.send("c", 3);
+    scene.run();
+    const undo = takeSnapshots(scene, "c");
+    revert();
+    scene.isChecked = false;
+    scene.start("abc");
+    for (let i = 0; i < rounds; i++) scene.send("a", 10);
+    changeViews(scene, "b", 2);
+    for (let i = 0; i < rounds; i++) scene.send("a", 10);
+    undo();
+    scene.start("c");
+    assert.deepEqual(scene.server("c").disk.readHistory(0), [1, 2, 3]);
+    assert.match(said(scene, "c"), /keep its data: .* position 3,/);
+  }
+});

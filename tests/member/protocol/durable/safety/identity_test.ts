@@ -289,3 +289,18 @@ Deno.test("disk identity: an empty disk or a copy calls only those in its machin
   const called = [empty, copy, original].map(({ announced }) => [...announced.keys()].sort());
   assert.deepEqual(called, [["c"], ["c"], ["a", "c"]]);
 });
+
+Deno.test("disk identity: a reverted view that has run without the witness is a fork", () => {
+  const addressee = { diskId: "disk-b", view: 3, index: 2 };
+  for (
+    const [witness, phase, isFork] of [["c", "stopped", true], ["c", "running", false], [
+      "a",
+      "stopped",
+      false,
+    ]] as const
+  ) {
+    const b = ScriptedMember.running("ab");
+    b.hear(witness, { view: 3, phase }, { addressee });
+    assert.deepEqual([b.failure === null, b.log.state.isUnconfirmedCopy], [isFork, !isFork]);
+  }
+});

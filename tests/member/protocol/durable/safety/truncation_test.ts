@@ -79,6 +79,7 @@ Deno.test("log matching: a member of a running view copies nothing", () => {
 function connect(log: DurableLog, source: DurableLog, fetchBytes = 1) {
   const provider = new LogProvider(source);
   const requests: Message[] = [];
+  let lostCount = 0;
   const catchUp = new CatchUp({
     log,
     fetch: (_, id, request) => requests.push([id, request]),
@@ -86,6 +87,7 @@ function connect(log: DurableLog, source: DurableLog, fetchBytes = 1) {
     installView: (view) => log.installView(view),
     learner: () => null,
     hasPathFailed: () => false,
+    onLostCommits: () => lostCount++,
     fetchBytes,
   });
   const status = statusOf("a", { view: source.viewNumber, lastIndex: source.lastIndex });
@@ -100,7 +102,7 @@ function connect(log: DurableLog, source: DurableLog, fetchBytes = 1) {
   function exchange(count: number) {
     for (let i = 0; i < count; i++) request()();
   }
-  return { request, exchange };
+  return { request, exchange, lostCount: () => lostCount };
 }
 
 Deno.test("log matching: catching up drops the entries that a view has cut off", () => {
@@ -156,10 +158,19 @@ Deno.test("completeness: copying within a view keeps the vote, and the entries b
 Deno.test("completeness: a provider that lacks committed entries changes nothing", () => {
   const log = logOf([1, 1], viewOf(1, 0));
   log.commit(2);
-  const { request, exchange } = connect(log, logOf([1, 2, 2], viewOf(2, 1)));
+  const { request, exchange, lostCount } = connect(log, logOf([1, 2, 2], viewOf(2, 1)));
   exchange(3);
+  assert.equal(lostCount(), 3);
   request({ type: "log", entries: [], viewStarts: [], view: viewOf(2, 1), lastIndex: 2 })();
-  assert.deepEqual([log.viewNumber, entriesOf(log)], [1, [1, 1]]);
+  assert.deepEqual([log.viewNumber, entriesOf(log), lostCount()], [1, [1, 1], 4]);
+});
+
+Deno.test("completeness: a shorter log of the same view proves no lost commits", () => {
+  const log = logOf([1, 1], viewOf(1, 0));
+  log.commit(2);
+  const { request, lostCount } = connect(log, logOf([1, 1, 1], viewOf(1, 0)));
+  request({ type: "mismatch", index: 1, view: 1 })();
+  assert.equal(lostCount(), 0);
 });
 
 Deno.test("log matching: a reply to an earlier request is ignored", () => {
@@ -208,10 +219,11 @@ function serve(log: DurableLog, changes = {}) {
 
 Deno.test("log matching: a log is served only after an entry that both have", () => {
   const log = logOf([1, 1, 3], viewOf(3, 2));
+  const mismatchAt = (index: number) => ({ type: "mismatch", index, view: 3 });
   assert.deepEqual(serve(log), { ...serve(log), type: "log", entries: [entryOf(3)] });
-  assert.deepEqual(serve(log, { afterView: 2 }), { type: "mismatch", index: 1 });
-  assert.deepEqual(serve(log, { after: 3 }), { type: "mismatch", index: 2 });
-  assert.deepEqual(serve(log, { after: 4, afterView: 3 }), { type: "mismatch", index: 3 });
+  assert.deepEqual(serve(log, { afterView: 2 }), mismatchAt(1));
+  assert.deepEqual(serve(log, { after: 3 }), mismatchAt(2));
+  assert.deepEqual(serve(log, { after: 4, afterView: 3 }), mismatchAt(3));
 });
 
 Deno.test("log matching: a log isn't served to another group, or while it is being copied", () => {
@@ -288,10 +300,10 @@ Deno.test("completeness: entries are pruned only up to the snapshot before the l
 Deno.test("completeness: a snapshot replaces pruned entries once it is whole and intact", () => {
   const log = logOf([1, 1], viewOf(1, 0));
   const { request, exchange } = connect(log, prunedLog());
-  exchange(2);
+  exchange(3);
   request({ bytes: Uint8Array.of(99) })();
   assert.deepEqual([log.snapshotIndex, entriesOf(log)], [0, [1, 1]]);
-  exchange(4);
+  exchange(5);
   assert.deepEqual([log.snapshotIndex, log.viewNumber, entriesOf(log)], [3, 2, [2]]);
 });
 
@@ -339,7 +351,7 @@ Deno.test("log matching: a reply isn't appended to a log that a decision has cut
 });
 
 Deno.test("completeness: no snapshot comes from a later view than the provider's heartbeat has shown", () => {
-  const source = logOf([1, 2, 2], viewOf(2, 1));
+  const source = logOf([1, 1, 2], viewOf(2, 2));
   takeSnapshot(source, 3);
   source.prune(3);
   for (const view of [1, 2]) {
@@ -358,4 +370,19 @@ Deno.test("commit: a learner saves a commit index only once it has synced the en
   assert.equal(disk.commitMarker!.index, 1);
   log.sync();
   assert.equal(disk.commitMarker!.index, 2);
+});
+
+Deno.test("completeness: a replaced proposal that a snapshot has overtaken proves no lost commits", () => {
+  const b = new ScriptedMember({ entries: [1] });
+  b.hear("a", { lastIndex: 5 });
+  b.paxos("a", { type: "propose", ballot: 256, successor: successorOf("ab", 5) });
+  b.lose("a");
+  const source = logOf([1, 1, 1, 1, 1, 1, 1], viewOf(2, 7));
+  takeSnapshot(source, 7);
+  source.prune(7);
+  b.run(500);
+  b.hear("ac", { view: 2, lastIndex: 7, phase: "running" });
+  b.run(500);
+  while (b.fetch !== null && b.failure === null) b.serve(source);
+  assert.deepEqual([b.failure, b.log.viewNumber, b.log.snapshotIndex], [null, 2, 7]);
 });
