@@ -157,6 +157,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
   isRunning = true;
   /** The number of the last view that the program has been told of. */
   reportedView: number | null = null;
+  /** The processes that it hears, as of its latest heartbeat. */
+  heardIds: readonly number[] = [];
   /** The indices of the snapshots that have been the member's latest during this process. */
   readonly snapshotIndices: number[] = [];
 
@@ -540,6 +542,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       ++this.#heartbeatCount % ENCODE_INTERVAL === 0;
     const type = message.type === "paxos" ? message.body.type : message.type;
     this.#world.recorder.recordSent(this.number, message);
+    if (message.type === "heartbeat") this.heardIds = message.status.hears;
     this.#transmit(
       to,
       type,

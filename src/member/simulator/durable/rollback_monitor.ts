@@ -5,7 +5,7 @@
  *
  * - No disk loses a message that its member knew to be committed.
  * - All members resume with one history, or one of them tells the operator how to keep its messages.
- * - If the most advanced disks return first, all members resume.
+ * - If the members return in turn, with the most advanced disk first, all of them resume.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -27,8 +27,8 @@ const RESTART_MS: Millis = 100;
 /** The disks are backed up within this time, and rolled back within as much again. */
 const PHASE_MS: Millis = 1500;
 
-/** Members that return in turn do so at this interval, in which each hears the earlier ones. */
-const TURN_MS: Millis = 500;
+/** Unless members return in turn, those with rolled-back disks do so within this time. */
+const EARLY_RETURN_MS: Millis = 500;
 
 /** The share of the backups that are snapshots of a machine, which no member can recognize. */
 const SNAPSHOT_SHARE = 0.8;
@@ -42,7 +42,9 @@ export class RollbackMonitor {
   /** The length of the history at the rollback. */
   #historyLength = 0;
   #mustResume = false;
-  /** When the last member starts. */
+  /** The members that have yet to return in turn. */
+  #awaitingTurn: Server[] = [];
+  /** When the last member starts, as far as is known. */
   #returnedAt: Millis = Infinity;
 
   /** @param onEnd Called with a description of the first violation, or with null. */
@@ -96,16 +98,34 @@ export class RollbackMonitor {
     }
     const stopped = cluster.servers.filter(({ process }) => process === null);
     this.#mustResume = random.chance(0.4);
-    const delays = this.#mustResume
-      ? stopped.sort(byProgress).map((_, i) => (i + 1) * TURN_MS)
-      : stopped.map((server) => random.between(0, backups.has(server) ? TURN_MS : 3 * PHASE_MS));
-    for (const [i, server] of stopped.entries()) cluster.start(server, delays[i]);
-    this.#returnedAt = world.time.nowMs + Math.max(...delays);
+    this.#returnedAt = world.time.nowMs;
+    if (this.#mustResume) this.#awaitingTurn = stopped.sort(byProgress);
+    for (const server of stopped) {
+      const delayMs = random.between(0, backups.has(server) ? EARLY_RETURN_MS : 3 * PHASE_MS);
+      server.startAt = Infinity; // The service manager may have planned a restart.
+      if (this.#mustResume) continue;
+      cluster.start(server, delayMs);
+      this.#returnedAt = Math.max(this.#returnedAt, server.startAt);
+    }
+  }
+
+  /** Starts the next member once all earlier ones hear each other. */
+  #startInTurn(): void {
+    const started = this.#cluster.servers.filter((server) => !this.#awaitingTurn.includes(server));
+    const hearsAll = ({ process }: Server) =>
+      process !== null &&
+      started.every(({ process: other }) =>
+        other === process || (other !== null && process.heardIds.includes(other.id))
+      );
+    if (this.#awaitingTurn.length === 0 || !started.every(hearsAll)) return;
+    this.#cluster.start(this.#awaitingTurn.shift()!);
+    this.#returnedAt = this.#world.time.nowMs;
   }
 
   #poll(): void {
     const { time, options, processRandom: random } = this.#world;
-    const isLoaded = time.nowMs < this.#returnedAt;
+    this.#startInTurn();
+    const isLoaded = time.nowMs <= this.#returnedAt;
     const [process] = isLoaded ? shuffled(this.#cluster.runningProcesses, random) : [];
     if (random.chance(SEND_SHARE)) process?.program.send();
     const loss = this.#findLoss();
