@@ -431,7 +431,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   async outwaitDead(names: readonly string[], timeoutMs: Millis): Promise<void> {
     const reply = this.declareDead(names);
     if (reply.type === "error") throw new Error(this.#diagnosis.waitDescription);
-    for (let waitedMs = 0; this.#ring.listWait !== null; waitedMs += QUERY_INTERVAL_MS) {
+    const isWaiting = () => this.#ring.listWait?.reason === "other-list";
+    for (let waitedMs = 0; isWaiting(); waitedMs += QUERY_INTERVAL_MS) {
       if (waitedMs > timeoutMs || this.#isClosed) throw new Error(this.#diagnosis.waitDescription);
       await pause(QUERY_INTERVAL_MS);
     }

@@ -18,7 +18,8 @@
  * list. The rings' ages don't matter: the other ring may list none of this ring's nodes, and then
  * never hears of its quorum. If each ring lists a node of the other, both may stop. The wait ends
  * when so many machines have switched to this list, or are gone (`other_rings.ts`), that the rest
- * are no majority of the other list. Neither silence nor a restart ends it.
+ * are no majority of the other list. Neither silence, nor a restart, nor another list ends it: a
+ * change completes only after that wait.
  *
  * Joint consensus itself would keep the lock available, but nodes with the old file would have to
  * count votes from a list that they don't know. Half of the previous list isn't enough, since the
@@ -36,6 +37,7 @@ import {
   type MachineId,
   type MachineList,
   MAX_EPOCH,
+  MAX_PREVIOUS_LISTS,
   type RingMessage,
   type Vote,
 } from "./messages.ts";
@@ -173,27 +175,27 @@ export class ListLayer {
     this.#campaignFloor = context.otherRingsEpochFloor ?? 0;
     acceptor.observeEpoch(epochFloor);
     if (this.#isEstablished) this.startQuorum.end();
-    if (previous.length > 0) this.#waitReason = this.#computePreviousListWait(history.ids);
-    else this.#restoreRivals(now);
+    this.#restoreRivals(now);
+    if (previous.length > 0) this.#waitReason ??= this.#computePreviousListWait(history.ids);
   }
 
   #restoreRivals(now: Millis): void {
-    const { rivals = [] } = this.#history;
+    const { rivals = [], deadIds } = this.#history;
     this.#storedRivals = JSON.stringify(rivals);
     for (const { hasQuorum = true, ...rival } of rivals) {
       this.#otherRings.record({ ...rival, hasQuorum }, now);
     }
     // The stops are backdated, so that no answer to this process counts as overtaken by them.
     const stoppedIds = rivals.flatMap(({ stopped = [] }) => stopped);
-    this.#otherRings.recordStop(stoppedIds, now - QUERY_INTERVAL_MS);
-    this.#waitReason = this.#computeJoinerWait([]);
+    this.#otherRings.recordStop([...stoppedIds, ...deadIds], now - QUERY_INTERVAL_MS);
+    this.#waitReason = this.#computeRivalWait([]);
     if (this.#waitReason === null) return;
     this.#isYielding = rivals.some(({ isYielding }) => isYielding);
     this.#isEstablished = false;
   }
 
   #storeRivals(): void {
-    if (this.#isEstablished || this.#state.previous.length > 0) return;
+    if (this.#isEstablished) return;
     const rivals = this.#otherRings.toRivals(this.#isYielding);
     const json = JSON.stringify(rivals);
     if (json !== this.#storedRivals) this.#context.outbox.storeRivals?.(rivals);
@@ -313,8 +315,11 @@ export class ListLayer {
     if (isChanging && !this.#isEstablished && !this.#isYielding) this.#changingNodes.add(from);
     if (now >= this.#quarantineEndsAt) {
       if (isChanging) this.markUsed();
-      const { previous, floor: epochFloor } = this.#state;
+      const { floor: epochFloor } = this.#state;
       const { ids } = this.#history;
+      // Nodes that know of no rival must not rely on this report to start the list.
+      const rivalLists = this.#waitReason === null ? [] : this.#otherRings.listsWithQuorum;
+      const previous = [...this.#state.previous, ...rivalLists].slice(0, MAX_PREVIOUS_LISTS);
       // A node that waits for the start quorum must not end another node's wait for it.
       const isEstablished = this.#isEstablished && !this.startQuorum.isWaiting;
       this.#context.outbox.send(from, {
@@ -336,7 +341,10 @@ export class ListLayer {
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
-    this.#retire(this.#otherRings.recordSwitch(report.ids, now), now);
+    const replacedIds = [...this.#history.replacements ?? []]
+      .filter(([, replacementId]) => report.ids.includes(replacementId))
+      .map(([id]) => id);
+    this.#retire(this.#otherRings.recordSwitch([...report.ids, ...replacedIds], now), now);
     this.#storeRivals();
     this.#updateWait(now);
   }
@@ -380,8 +388,9 @@ export class ListLayer {
   }
 
   #mustWaitFor(other: OtherRing, now: Millis): boolean {
-    if (this.#state.previous.length > 0) return false; // The change has its own wait.
     if (this.#otherRings.isOvertaken(other, now)) return false;
+    // A change has its own wait, and only follows the rivals from before it.
+    if (this.#state.previous.length > 0) return this.#otherRings.includes(other.list);
     if (!this.#isEstablished && !this.#isYielding) return true;
     if (other.hasQuorum) return !this.#isRetired(other, now);
     // An unknown list without a quorum may be a typo, and doesn't prolong the wait.
@@ -417,16 +426,27 @@ export class ListLayer {
     if (this.#countEstablishedReports() > 0 && !this.#isYielding) {
       return this.#completeChange(0, now);
     }
-    this.#waitReason = this.#computeJoinerWait(this.#otherRings.findGone(now));
-    if (this.#waitReason !== null) return;
-    const reliesOnGoneMachines = this.#computeJoinerWait([]) !== null;
+    // A node without stored state lets the nodes that have state create the first token.
+    this.#waitReason = this.#changingNodes.size > 0
+      ? { reason: "other-nodes", nodes: [...this.#changingNodes] }
+      : this.#advanceRivalWait(now);
+    if (this.#waitReason === null && this.#isYielding) this.#completeChange(0, now);
+  }
+
+  /** Returns the wait for other rings, or null once it has ended. */
+  #advanceRivalWait(now: Millis): ListWait | null {
+    const wait = this.#computeRivalWait(this.#otherRings.findGone(now));
+    const reliesOnGoneMachines = wait === null && this.#computeRivalWait([]) !== null;
     if (reliesOnGoneMachines) this.#succeedOtherRing();
-    if (this.#isYielding) this.#completeChange(0, now);
+    return wait;
   }
 
   #updateChangeWait(now: Millis): void {
     // The ring already uses this list, so the change was completed without this node.
-    if (this.#countEstablishedReports() >= majoritySize(this.#context.size)) {
+    const isCompleted = this.#countEstablishedReports() >= majoritySize(this.#context.size);
+    this.#waitReason = isCompleted && !this.#isYielding ? null : this.#advanceRivalWait(now);
+    if (this.#waitReason !== null) return;
+    if (isCompleted) {
       RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#completeChange(0, now);
     }
@@ -512,14 +532,8 @@ export class ListLayer {
     return { reason: "other-nodes", nodes: untrustedReports.map(([node]) => node) };
   }
 
-  /**
-   * Returns why a node without stored state must wait, or null. Such a node lets the nodes that
-   * have state create the first token.
-   */
-  #computeJoinerWait(goneIds: readonly MachineId[]): ListWait | null {
-    if (this.#changingNodes.size > 0) {
-      return { reason: "other-nodes", nodes: [...this.#changingNodes] };
-    }
+  /** Returns the wait for another ring that may be granting the lock, or null. */
+  #computeRivalWait(goneIds: readonly MachineId[]): ListWait | null {
     const assumedIds = [...this.#history.ids, ...goneIds];
     const presentIds = this.#findTrustedMachines(assumedIds);
     // The process that reports may have another state file than the one that was in the other ring,

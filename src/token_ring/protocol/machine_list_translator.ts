@@ -89,15 +89,20 @@ export class MachineListTranslator {
     };
   }
 
-  /** The lines of previous lists that are missing from the current one. */
+  /** The lines of previous lists and of stored rivals that are missing from the current list. */
   get #removedLines(): string[] {
     const { current, previous } = this.#lists;
-    return previous.flat().filter((line) => !current.includes(line));
+    return [...previous.flat(), ...this.#rivalLines].filter((line) => !current.includes(line));
+  }
+
+  get #rivalLines(): string[] {
+    return this.#lists.rivals?.flatMap(({ list }) => list) ?? [];
   }
 
   /**
    * Records another node's list, and returns the IDs of that node and of the machines in its list.
-   * Returns null if the list has the same machines as ours, or has no machine in common with ours.
+   * Returns null if the list has the same machines as ours, or if it has no machine in common with
+   * ours and the node isn't a stored rival's.
    */
   registerRemoteList(
     senderLine: string,
@@ -106,7 +111,8 @@ export class MachineListTranslator {
     const { current } = this.#lists;
     const sharedCount = lines.filter((line) => current.includes(line)).length;
     const isSame = sharedCount === current.length && sharedCount === lines.length;
-    if (sharedCount === 0 || isSame || this.#linesById.size > MAX_KNOWN_MACHINES) return null;
+    const isUnrelated = sharedCount === 0 && !this.#rivalLines.includes(senderLine);
+    if (isUnrelated || isSame || this.#linesById.size > MAX_KNOWN_MACHINES) return null;
     return { sender: computeMachineId(senderLine), list: this.#register(lines) };
   }
 

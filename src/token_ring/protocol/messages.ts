@@ -195,6 +195,7 @@ export interface ListReport {
   readonly isEstablished: boolean;
   /** The sender's ID in this list and in earlier ones. */
   readonly ids: readonly MachineId[];
+  /** The lists that may still grant the lock: the sender's previous ones, and its rivals'. */
   readonly previous: readonly MachineList[];
 }
 

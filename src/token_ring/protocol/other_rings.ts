@@ -54,6 +54,12 @@ export class OtherRings {
     return this.rings.map(({ list }) => list);
   }
 
+  /** The distinct lists that have had a quorum. */
+  get listsWithQuorum(): MachineList[] {
+    const lists = this.rings.filter(({ hasQuorum }) => hasQuorum).map(({ list }) => list);
+    return [...new Map(lists.map((list) => [list.join(), list])).values()];
+  }
+
   includes(list: MachineList): boolean {
     return this.lists.some((other) => haveSameMachines(other, list));
   }

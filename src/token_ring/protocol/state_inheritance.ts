@@ -9,7 +9,13 @@
 import type { Millis } from "../../base/process.ts";
 import { renumberedVote } from "./acceptor.ts";
 import { computeStateAfterListChange } from "./list_layer.ts";
-import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
+import {
+  type ListState,
+  MAX_EPOCH,
+  MAX_PREVIOUS_LISTS,
+  type Rival,
+  type Vote,
+} from "./messages.ts";
 import {
   lineAddress,
   lineName,
@@ -124,6 +130,10 @@ export function mergeStateFiles(
   if (ownFiles.length === 0) {
     const floors = [...otherRingFiles, ...sameAddressFiles].map(epochFloorAfter);
     lists = { ...lists, floor: Math.max(lists.floor, ...floors) };
+    // A renamed node still waits for the running rings that it knew of.
+    const rivals = sameAddressFiles.flatMap((file) => file.lists?.rivals ?? []).filter(hadQuorum)
+      .slice(-MAX_PREVIOUS_LISTS);
+    if (rivals.length > 0) lists = mergeLists(lists, { ...lists, rivals });
   }
   const latestVote = filesWithVotes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
     { ring: owner.list, epoch: 0, candidate: 0 };
@@ -176,6 +186,10 @@ function longestLeaseMs({ leaseMs, lists }: VoteFileContents): Millis {
   return isChanging ? Math.max(leaseMs, lists.previousLeaseMs ?? 0) : leaseMs;
 }
 
+function hadQuorum({ hasQuorum = true }: Rival<string>): boolean {
+  return hasQuorum;
+}
+
 function epochFloorAfter({ epoch, lists }: VoteFileContents): number {
   return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
 }
@@ -206,16 +220,16 @@ function listsAfterChange(file: VoteFileContents, owner: StateOwner): StoredList
 /** Returns `base` with the history of `addition` added. */
 function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
   const previous = [...base.previous, ...addition.previous];
-  // After a change of the file, a rival's list may be the node's own, or unrelated to it.
-  const rivals = (base.rivals ?? addition.rivals)?.filter(({ list }) =>
-    list.join("\n") !== base.current.join("\n") && list.some((line) => base.current.includes(line))
-  );
+  // A node that is given a rival's file joins that ring, and can only leave it by a list change.
+  const allRivals = base.rivals ?? addition.rivals;
+  const joined = allRivals?.filter(({ list }) => list.join("\n") === base.current.join("\n")) ?? [];
+  const rivals = allRivals?.filter((rival) => !joined.includes(rival));
   return {
     current: base.current,
     ...(rivals && { rivals }),
     previous: [...new Map(previous.map((list) => [list.join("\n"), list])).values()],
     floor: Math.max(base.floor, addition.floor),
-    isUsed: base.isUsed || addition.isUsed,
+    isUsed: base.isUsed || addition.isUsed || joined.some(hadQuorum),
     own: [...new Set([...base.own, ...addition.own])].slice(0, MAX_PREVIOUS_LISTS),
     earlier: [...new Set([...base.earlier, ...addition.earlier])].slice(0, MAX_EARLIER_RINGS),
     bound: base.bound,

@@ -225,7 +225,12 @@ export class RingListChanges {
     const ring = new RivalRing(this.#world, oldNode, rivals, this.#random.chance(0.6));
     if (ring.endAt >= faultPeriodMs) return;
     this.#hasStartedRival = true;
-    ring.start(this.#findOrAddFile(ring.machines), this.#injector, this.#random.chance(0.5));
+    const file = this.#findOrAddFile(ring.machines);
+    const restartsOldNode = this.#random.chance(0.5);
+    const thirdFile = this.#random.chance(0.5)
+      ? this.#findOrAddFile(rivals.map(({ self }) => self))
+      : null;
+    ring.start(file, thirdFile, this.#injector, restartsOldNode);
   }
 
   /** Starts a ring of one on a machine of the running ring, if there is enough time. */

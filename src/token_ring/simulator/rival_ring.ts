@@ -1,7 +1,8 @@
 /**
  * Simulates a majority of new machines, which may be started while they can't reach the ring.
  * Checks that they wait once they meet the older ring, whose node may have restarted, and that
- * they keep waiting when they are then cut off from it and restarted.
+ * they keep waiting when they are then cut off from it and restarted, even with a file that no
+ * longer lists it.
  *
  * Nothing is promised about the lock until the rings meet. So the rival ring serves no requests,
  * and its tokens aren't recorded. In the end, the operator stops its nodes and deletes their
@@ -61,7 +62,13 @@ export class RivalRing {
     return [this.#oldNode, ...this.#rivals].map(({ self }) => self);
   }
 
-  start(file: number, injector: RingFaultInjector, restartsOldNode: boolean): void {
+  /** @param thirdFile The file that all rivals get during the partition; null to keep `file`. */
+  start(
+    file: number,
+    thirdFile: number | null,
+    injector: RingFaultInjector,
+    restartsOldNode: boolean,
+  ): void {
     const { time, options } = this.#world;
     const links = this.#rivals.map(({ self }) => ({ from: self, to: this.#oldNode.self }));
     if (this.#meetAt > time.nowMs) injector.cutFor(links, this.#meetAt - time.nowMs);
@@ -74,11 +81,11 @@ export class RivalRing {
     }
     time.at(this.endAt, () => {
       this.#check();
-      this.#partition(injector);
+      this.#partition(injector, thirdFile);
     });
   }
 
-  #partition(injector: RingFaultInjector): void {
+  #partition(injector: RingFaultInjector, thirdFile: number | null): void {
     const { time, spans, options: { leaseMs, faultPeriodMs } } = this.#world;
     const rivals = this.#rivals;
     const durationMs = Math.min(PARTITION_LEASES * leaseMs, 0.9 * (faultPeriodMs - time.nowMs));
@@ -87,7 +94,10 @@ export class RivalRing {
     const isRival = (machine: ProcessId | null) => rivals.some(({ self }) => self === machine);
     const links = rivals.flatMap(({ self }) => injector.linksToAndFrom(self));
     injector.cutFor(links.filter(({ from, to }) => isRival(from) !== isRival(to)), durationMs);
-    rivals[0]!.crash(0);
+    for (const node of thirdFile === null ? rivals.slice(0, 1) : rivals) {
+      node.rivalFile = thirdFile ?? node.rivalFile;
+      node.crash(0);
+    }
     time.after(durationMs, () => {
       const mayHaveNotice = spans.all.some(({ kind, process, at }) =>
         kind === "leave" && !isRival(process) && at >= this.#startAt

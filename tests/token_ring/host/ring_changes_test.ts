@@ -50,6 +50,10 @@ class Machines implements AsyncDisposable {
     this.#addresses.set(name, { host: "127.0.0.1", port: freePort() });
   }
 
+  rename(name: string, newName: string): void {
+    this.#addresses.set(newName, this.addressOf(name));
+  }
+
   /** Takes the lock at a node and releases it. Returns the fencing number. */
   async fence(name: string): Promise<number> {
     const { promise, resolve, reject } = Promise.withResolvers<number>();
@@ -180,3 +184,26 @@ ioTest(
     assert.deepEqual([blockReason, waitsFor, hasQuorum], [null, undefined, true]);
   },
 );
+
+for (const ending of ["stops", "is replaced at its address"]) {
+  ioTest(`a third file without the rival's machine waits until the rival ${ending}`, async () => {
+    await using machines = new Machines();
+    await machines.run("ab", "abc");
+    await machines.fence("a");
+    await machines.run("c", "c");
+    const rivalFence = await machines.fence("c");
+    await machines.warns(/^a: another ring .* --dead c$/);
+    await machines.warns(/^b: another ring .* --dead c$/);
+    if (ending !== "stops") machines.rename("c", "d");
+    await machines.run("ab", "abd");
+    assert.match(machines.nodes.get("a")!.status.waitsFor!, /^another ring .* --dead c$/);
+    if (ending === "stops") {
+      await machines.warns(/^c: . \(.*\) is in another ring: .*\bd\b/);
+      await machines.stop("c");
+    } else {
+      await machines.nodes.get("c")!.close();
+      await machines.run("d", "abd");
+    }
+    assert.ok(await machines.fence("a") > rivalFence);
+  });
+}

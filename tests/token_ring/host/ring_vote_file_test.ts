@@ -373,3 +373,29 @@ testWith("root")(
     assert.equal(await find(), `${home}/${tail}/0123-a.json`);
   },
 );
+
+/** A ring of c, d and e that has a quorum. */
+const RIVAL = {
+  sender: "c 10.0.0.1:3",
+  list: ["c 10.0.0.1:3", "d 10.0.0.1:4", "e 10.0.0.1:5"],
+  leaseMs: 1500,
+  isYielding: false,
+};
+
+ioTest("a rival outlives a file that lists none of its machines, and a new name", async () => {
+  using state = new StateFolder();
+  (await state.openDefault(OWNER)).storeRivals([RIVAL]);
+  const third = await makeOwner("a 1", "b 2");
+  assert.deepEqual((await state.openDefault(third)).lists.rivals?.[0].list, RIVAL.list);
+  const machines = third.machines.with(0, { ...third.machines[0], name: "z" });
+  const renamed = { ...third, ...await identifyRing(machines, 1500), machines, node: "z" };
+  assert.deepEqual((await state.openDefault(renamed)).lists.rivals?.[0].list, RIVAL.list);
+});
+
+ioTest("a node that was given a rival's file leaves that ring only by a list change", async () => {
+  using state = new StateFolder();
+  const list = [...THREE_LINES, "d 10.0.0.1:4", "e 10.0.0.1:5"];
+  (await state.openDefault(OWNER)).storeRivals([{ ...RIVAL, list }]);
+  assert.deepEqual((await state.openDefault(FIVE)).lists.rivals, []);
+  assert.deepEqual((await state.openDefault(OWNER)).lists.previous, [list]);
+});

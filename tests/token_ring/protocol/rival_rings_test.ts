@@ -12,6 +12,11 @@ const idOf = (name) => parseInt(name, 36);
 const namesOf = (machines) => machines.map(({ name }) => name).join("");
 const ignore = () => {};
 
+interface BootOptions {
+  readonly startQuorum?: "all";
+  readonly dead?: string;
+}
+
 /** Nodes with one-letter names, whose users request the lock in a loop. */
 class Machines extends VirtualWorld {
   readonly #nodes = new Map();
@@ -27,9 +32,17 @@ class Machines extends VirtualWorld {
   connected = "";
 
   /** Starts or restarts each of `names` with a file that lists `list`, and lets them settle. */
-  boot(names, list, previous: string[] = []) {
-    for (const name of names) this.#boot(name, list, previous);
+  boot(names, list, previous: string[] = [], more = {}) {
+    for (const name of names) this.#boot(name, list, previous, more);
     this.run(5 * LEASE_MS);
+  }
+
+  /** Restarts nodes with another file. They keep their rivals, as with one state file. */
+  change(names, list, previous: string[], more = {}) {
+    for (const name of names) {
+      this.#rivals.set(name + list, this.#rivals.get(name + this.#nodes.get(name)?.list));
+    }
+    this.boot(names, list, previous, more);
   }
 
   kill(names) {
@@ -57,7 +70,7 @@ class Machines extends VirtualWorld {
     return [...this.#grantingLists].sort();
   }
 
-  #boot(name, list, previous) {
+  #boot(name, list, previous, { startQuorum, dead = "" }: BootOptions) {
     const self = list.indexOf(name);
     const incarnation = ++this.#incarnation;
     const leaseMs = this.leases.get(list) ?? LEASE_MS;
@@ -130,6 +143,7 @@ class Machines extends VirtualWorld {
       next: null,
       leaseMs,
       idleHoldMs: 100,
+      startQuorum,
       vote: this.#votes.get(name) ?? { epoch: 0, candidate: 0 },
       isQuarantined: this.#nodes.has(name),
       history: {
@@ -137,7 +151,7 @@ class Machines extends VirtualWorld {
         previous: previous.map((names) => [...names].map(idOf)),
         floor: 0,
         isUsed: false,
-        deadIds: [],
+        deadIds: [...dead].map(idOf),
         rivals: this.#rivals.get(name + list),
       },
     };
@@ -453,4 +467,48 @@ Deno.test("a stop notice to another node doesn't override the rival's own answer
   machines.connected = "";
   machines.boot("d", "cde");
   assert.deepEqual(machines.granting(), ["cde"]);
+});
+
+for (const ending of ["a stop notice", "start --dead", "a restart with --dead"]) {
+  Deno.test(`a ring that gets a third file keeps yielding until ${ending}`, () => {
+    const machines = yieldingTo("c");
+    machines.connected = "";
+    machines.change("ab", "abd", ["abc"]);
+    machines.boot("d", "abd");
+    assert.deepEqual(machines.granting(), ["c"]);
+    machines.connected = "c";
+    machines.declareDead("c", "a");
+    assert.deepEqual(machines.granting(), ["c"], "the rival's answer revokes the command");
+    if (ending === "a stop notice") machines.stop("c");
+    else machines.kill("c");
+    if (ending === "start --dead") machines.declareDead("c", "b");
+    if (ending === "a restart with --dead") machines.boot("ab", "abd", ["abc"], { dead: "c" });
+    assert.deepEqual(machines.granting(), ["abd"]);
+    assert.ok(machines.fences.get("abd") > machines.fences.get("c"));
+  });
+}
+
+Deno.test("rings that yield to each other merge under a third file", () => {
+  const machines = new Machines();
+  machines.boot("ab", "abc");
+  machines.boot("cde", "abcde");
+  machines.connected = "cde";
+  machines.run(5 * LEASE_MS);
+  machines.change("ab", "abcdef", ["abc"]);
+  machines.change("cde", "abcdef", ["abcde"]);
+  assert.deepEqual(machines.granting(), ["abcdef"]);
+});
+
+Deno.test("a node that waits for a rival doesn't complete the start quorum of a third file", () => {
+  const machines = new Machines();
+  machines.connected = "c";
+  machines.boot("c", "c");
+  machines.boot("a", "abc");
+  machines.connected = "";
+  machines.change("a", "ade", []);
+  machines.boot("de", "ade", [], { startQuorum: "all" });
+  assert.deepEqual(machines.granting(), ["c"]);
+  machines.kill("c");
+  machines.declareDead("c", "a");
+  assert.deepEqual(machines.granting(), ["ade"]);
 });
