@@ -40,9 +40,11 @@ import { computeGuardDeadline, type GuardDeadline } from "../../protocol/guard_d
 import {
   type ExitMessage,
   FENCE_VARIABLE,
+  GUARD_NAME,
   GuardChannel,
   type GuardReport,
   type GuardRequest,
+  guardTitle,
   type KilledProcess,
   type StartMessage,
 } from "./guard_protocol.ts";
@@ -91,6 +93,7 @@ const CAUGHT_SIGNALS: readonly Deno.Signal[] = [
 /** Guards the command of the mpcomm process that listens on the socket. Returns the exit code. */
 export async function runGuard(socketPath: string): Promise<number> {
   const guard = new Guard();
+  process.title = GUARD_NAME;
   try {
     await guard.run(await Deno.connect({ transport: "unix", path: socketPath }));
     return 0;
@@ -164,8 +167,9 @@ class Guard {
   }
 
   #start(
-    { path, command, args, env, fence, until, leaseMs, backgroundWaitMs }: StartMessage,
+    { path, command, args, env, ring, fence, until, leaseMs, backgroundWaitMs }: StartMessage,
   ): void {
+    process.title = guardTitle(ring);
     this.#setDeadline(until, leaseMs);
     if (performance.now() > this.#deadline!.startBy) {
       this.#report({ type: "ending" });

@@ -15,6 +15,17 @@ import type { Millis } from "../../../base/process.ts";
 /** The environment variable that gives the command its fencing number. */
 export const FENCE_VARIABLE = "MPCOMM_FENCE";
 
+/**
+ * The guard's process name. It doesn't contain "mpcomm", so that the guard survives `pkill -9
+ * mpcomm`, and can terminate the command.
+ */
+export const GUARD_NAME = "lock-guard";
+
+/** Returns the guard's command line while its command runs. A nested `lock` looks for it. */
+export function guardTitle(ring: string): string {
+  return `${GUARD_NAME} ${ring}`;
+}
+
 /** How long the command's process group may outlive the command, and keep the lock. */
 export const BACKGROUND_WAIT_MS: Millis = 10_000;
 
@@ -30,6 +41,8 @@ export interface StartMessage {
    * environment has passed through a shell.
    */
   readonly env: Readonly<Record<string, string>>;
+  /** The ID of the ring whose lock is held. */
+  readonly ring: string;
   readonly fence: number;
   /** When the lease expires. */
   readonly until: Millis;

@@ -16,7 +16,7 @@
  * monitor each other. If this process is killed, the guard terminates the command. If this process
  * is stopped, the guard terminates the command before the lease expires. If the guard is killed or
  * stopped, this process terminates the command. If both are killed together, the command keeps
- * running.
+ * running, so the guard has another process name.
  *
  * On a terminal, the command is part of this process's job (`job_control.ts`).
  *
@@ -61,6 +61,8 @@ export interface CommandOptions {
 
 /** A grant of the lock. */
 export interface CommandGrant {
+  /** The ID of the ring that has granted the lock. */
+  readonly ring?: string;
   /** The fencing number; the command gets it in MPCOMM_FENCE. */
   readonly fence: number;
   /** The ring's lease duration, with which the margins before its expiry scale. */
@@ -155,13 +157,14 @@ export class GuardedCommand {
     return this.#launched.promise;
   }
 
-  start({ fence, leaseMs, remainingMs, countedFrom = performance.now() }: CommandGrant): void {
+  start(grant: CommandGrant): void {
+    const { ring = "", fence, leaseMs, remainingMs, countedFrom = performance.now() } = grant;
     if (this.#isStarted) throw new Error("The command has already been started");
     this.#isStarted = true;
     this.#setLease(countedFrom + remainingMs, leaseMs);
     const exited = this.#exited;
     const launched = this.#launched;
-    this.#run(fence).then((commandExit) => {
+    this.#run(ring, fence).then((commandExit) => {
       if (this.#neverRan) this.#reset();
       launched.resolve(this.#isStarted);
       exited.resolve(commandExit);
@@ -263,7 +266,7 @@ export class GuardedCommand {
     );
   }
 
-  async #run(fence: number): Promise<CommandExit> {
+  async #run(ring: string, fence: number): Promise<CommandExit> {
     try {
       const guard = await this.#openGuard();
       this.#guard = guard;
@@ -280,6 +283,7 @@ export class GuardedCommand {
         command,
         args,
         env: userEnvironment(),
+        ring,
         fence,
         backgroundWaitMs,
         ...this.#leaseOnGuardClock(),

@@ -32,6 +32,12 @@ test("the command has the fencing number, stdin, and its exit code", async () =>
   assert.deepEqual(ended, { event: "ended", code: 42, signal: null, terminatedBy: null });
 });
 
+test("neither the guard's name nor its command line contains mpcomm", async () => {
+  await using run = await GuardedScript.run("cat /proc/$PPID/comm /proc/$PPID/cmdline >&9");
+  await run.ended;
+  assert.match(await run.witness.end(), /^lock-guard ?\nlock-guard[ \0]*$/);
+}, true);
+
 test("a command that dies of a signal has 128 and its number", async () => {
   await using run = await GuardedScript.run("kill -9 $$");
   assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", terminatedBy: null });
