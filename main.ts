@@ -5,6 +5,7 @@ import { startUp } from "./src/app/cli/start_up.ts";
 import { isProbe, runProbeAndExit } from "./src/lab/host/check/probe_entry.ts";
 import { isSwitch, runSwitchAndExit } from "./src/tester/host/sockets/switch/switch_entry.ts";
 import { isGuardInvocation, runGuardAndExit } from "./src/token_ring/host/guard/guard_entry.ts";
+import { LINGER_FLAG } from "./src/token_ring/host/linger_entry.ts";
 
 /** All commands. Each is loaded only when it is needed, which keeps the others fast. */
 export const COMMANDS: CommandTable = {
@@ -223,6 +224,10 @@ export const COMMANDS: CommandTable = {
 if (import.meta.main) {
   await startUp();
   if (isGuardInvocation(Deno.args)) await runGuardAndExit(Deno.args);
+  if (Deno.args.join(" ") === LINGER_FLAG) {
+    const { runLingeringNode } = await import("./src/token_ring/host/lingering_node.ts");
+    Deno.exit(await runLingeringNode());
+  }
   if (isProbe(Deno.args)) await runProbeAndExit();
   if (isSwitch(Deno.args)) await runSwitchAndExit();
   // Imported late, so that a guard process doesn't load it and SIGUSR1 is ignored early.

@@ -49,18 +49,21 @@ export interface SecretOptions {
 /**
  * Creates the process's authenticator, which warns the user about rejected peers.
  *
+ * @param loadedLine The result of {@linkcode loadSecretLine}, if the caller has read the file.
  * @throws {UsageError} if the file contains no secret.
  */
 export async function createAuthenticator(
   options: SecretOptions,
   terminal: Terminal,
+  loadedLine: string | null = null,
 ): Promise<Authenticator> {
   const labSecret = options.secretFile === undefined
     ? Deno.env.get(LAB_SECRET_VARIABLE)
     : undefined;
-  const cipher = labSecret === undefined
+  const line = loadedLine ?? labSecret;
+  const cipher = line === undefined
     ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
-    : (await import("../net/secret_file.ts")).cipherFromSecretLine(labSecret);
+    : (await import("../net/secret_file.ts")).cipherFromSecretLine(line);
   return new Authenticator(cipher, (reason) => {
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);

@@ -15,6 +15,8 @@ const SYMBOLS = {
   // Without its variadic argument, the mode.
   open: { parameters: ["buffer", "i32"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
+  // Without its variadic argument.
+  fcntl: { parameters: ["i32", "i32"], result: "i32" },
   fsync: { parameters: ["i32"], result: "i32" },
   strerror: { parameters: ["i32"], result: "pointer" },
   // Only on Linux.

@@ -1,8 +1,16 @@
-/** Finds the files and ports that other processes have open, and their activity, in Linux's /proc. */
+/** Finds the files and ports that processes have open, and their activity, mostly in Linux's /proc. */
 
 import { readdirSync } from "node:fs";
+import { libc } from "./libc.ts";
 
 const TCP_LISTEN = "0A";
+const F_GETFD = 1;
+
+/** Returns this process's descriptors that a child inherits, besides the standard streams. */
+export function listInheritableDescriptors(): number[] {
+  const descriptors = tryToRead(() => readdirSync("/dev/fd"))?.map(Number) ?? [];
+  return descriptors.filter((fd) => fd > 2 && libc("fcntl")(fd, F_GETFD) === 0);
+}
 
 /** Whether a process's network namespace has a UDP socket or a TCP listener on a port. */
 export function isPortBound(pid: number, port: number): boolean {

@@ -1,7 +1,7 @@
 /** Turns the options of `lock -- COMMAND` into its access to the ring. */
 
 import { isUnspecified } from "../../base/address.ts";
-import { createAuthenticator } from "../../cli/secret_option.ts";
+import { createAuthenticator, loadSecretLine } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
@@ -26,7 +26,8 @@ export async function createConnector(
   const { machines: path, name, next, lease, pace, state } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines);
-  const authenticator = await createAuthenticator(options, terminal);
+  const secretLine = await loadSecretLine(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal, secretLine);
   return new RingConnector({
     machines,
     self,
@@ -40,6 +41,7 @@ export async function createConnector(
     clientArgs: listClientArgs(options, machines[self]!),
     socketOptions: resolveSocketOptions(options),
     authenticator,
+    secretLine,
     onListening: (bound) => {
       const settings = { listen: options.listen, listed: machines[self]!.address };
       explainBinding(settings, bound, terminal);

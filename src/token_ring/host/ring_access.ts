@@ -12,9 +12,10 @@ import { pause } from "../../os/pause.ts";
 import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
 import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import type { VoteFileContents } from "../protocol/state_file.ts";
+import type { LingerOptions } from "./lingering_node.ts";
 import { assertSupportsStartQuorum, NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
-import { identifyRing, isAddressInUse, localNodeAddress } from "./ring_machines.ts";
+import { computeRingId, identifyRing, isAddressInUse, localNodeAddress } from "./ring_machines.ts";
 import { readLastVoteFile } from "./ring_vote_file.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
@@ -40,7 +41,7 @@ export interface RingAccess extends LockProvider {
 }
 
 /** Without `leaseMs` or `startQuorum`, the node's own setting applies. */
-export interface RingConnectorOptions extends Omit<TokenRingHostOptions, "leaseMs"> {
+export interface RingConnectorOptions extends Omit<LingerOptions, "leaseMs"> {
   readonly leaseMs: Millis | undefined;
 }
 
@@ -59,6 +60,10 @@ export class RingConnector {
 
   constructor(options: RingConnectorOptions) {
     this.#options = options;
+  }
+
+  computeRingId(): Promise<string> {
+    return computeRingId(this.#options.machines);
   }
 
   /**
@@ -171,13 +176,13 @@ export class RingConnector {
     // Usually a node runs here already, and then the code of the protocol needn't be loaded.
     await requireFreeAddress(this.#options);
     const { RingNode } = await import("./ring_node.ts");
+    const { leaveOrLinger } = await import("./lingering_node.ts");
     await canRequest;
     const restart = Promise.withResolvers<void>();
     let isRestarting = false;
+    const options = { ...this.#options, ...settings, isTemporary: true };
     const node = await RingNode.open({
-      ...this.#options,
-      ...settings,
-      isTemporary: true,
+      ...options,
       onOtherLease: (leaseMs, hasQuorum) => {
         if (isRestarting || this.#options.leaseMs !== undefined) return;
         if (!this.#leaseAdoption.tryAdopt(leaseMs, hasQuorum, settings.leaseMs)) return;
@@ -197,13 +202,7 @@ export class RingConnector {
         void restart.promise.then(() => node.handOver(() => true));
         return node.lock(listener);
       },
-      async leave(handle) {
-        // Dismiss the waiting clients first, or they would get the lock from a node that is about to
-        // exit.
-        const leaving = node.leave();
-        await handle?.unlock();
-        await leaving;
-      },
+      leave: (handle) => leaveOrLinger(node, handle, options),
     };
   }
 }

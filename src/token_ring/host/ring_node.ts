@@ -45,6 +45,15 @@ export class RingNode extends TokenRingHost {
     return { ...super.status, ...(this.commandHandler !== null && { takesCommands: true }) };
   }
 
+  get isLeaving(): boolean {
+    return this.#leaving !== null;
+  }
+
+  /** Tells all present and future clients that the node is stopping, but stays in the ring. */
+  async dismissClients(): Promise<void> {
+    await this.#control?.dismissAll();
+  }
+
   /**
    * Dismisses the clients, passes the token on, and leaves the ring. A client that holds the lock
    * may keep it until the client's lease expires.

@@ -347,6 +347,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     return this.#requests.isGranted;
   }
 
+  /** Whether another node holds or awaits the lock. */
+  get isNeeded(): boolean {
+    return this.#ring.isNeeded(performance.now());
+  }
+
   /** Whether a token is known to exist or has been requested. */
   get isStarted(): boolean {
     return this.#ring.isStarted;

@@ -193,6 +193,11 @@ export class LeaseLayer {
 
   // --- the other nodes
 
+  /** Returns whether this node supports another node's lease, which it hasn't seen released. */
+  isSupporting(now: Millis): boolean {
+    return this.#support !== null && now < this.#support.sentAt + this.#context.leaseMs;
+  }
+
   /** @param isCurrent Whether the heartbeat is for the latest token version seen. */
   receiveHeartbeat(from: ProcessId, message: Heartbeat, isCurrent: boolean, now: Millis): void {
     const { outbox, rules, timing } = this.#context;

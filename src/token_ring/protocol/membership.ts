@@ -144,6 +144,11 @@ export class Membership {
     return false;
   }
 
+  /** Like `hasWaiters`, but includes the machines outside the view. */
+  hasTokenRequests(now: Millis): boolean {
+    return this.#machines.some(({ tokenRequestExpiresAt }) => tokenRequestExpiresAt > now);
+  }
+
   /** Returns whether a machine has replied very recently, and since it started to wait. */
   hasJustReplied(node: ProcessId, now: Millis): boolean {
     const since = Math.max(this.#machines[node]!.waitingSince, now - this.#context.timing.retryMs);

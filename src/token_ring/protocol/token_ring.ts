@@ -8,7 +8,7 @@
  * for (`election_layer.ts`). `list_layer.ts` keeps that safe when the list of machines changes.
  *
  * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `maySwitchStoppedMachines`,
- *   `startWait`, `ageMs`.
+ *   `startWait`, `ageMs`, `isNeeded`.
  * - Network input: `receive`, `onOtherList`, `onStopNotice`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `requireStartQuorum`, `declareDead`, `lock`, `unlock`, `leave`.
@@ -147,6 +147,13 @@ export class TokenRing {
     if (node === this.#context.self) return false;
     const { quorum, reachability } = this.#transport;
     return quorum.hasQuorum !== true || reachability.isUnreachable(node);
+  }
+
+  /** Returns whether another node holds or awaits the lock, and so may need this one's support. */
+  isNeeded(now: Millis): boolean {
+    const { location, membership } = this.#transport;
+    return location.fence !== null || this.#leases.isSupporting(now) ||
+      membership.hasTokenRequests(now);
   }
 
   // --- user commands

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { GuardConnection } from "../../../src/token_ring/host/guard/guard_connection.ts";
+import { mpcommWords } from "../../cli/mpcomm.ts";
 import { ask } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { poll } from "../../waiter.ts";
 import { lockAtOnce } from "./ring_storm.ts";
-import { inRing, Ring, SHORTEST_LEASE, test } from "./rings.ts";
+import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE, test } from "./rings.ts";
 
 test("lock runs a command through the running node, and returns its exit code", async () => {
   await using ring = Ring.of("a", "b", "c");
@@ -198,6 +200,50 @@ test("a node takes over from a lock's temporary node once the command has exited
   await inRing(a, ring.names);
   const next = Deno.readTextFileSync(`${ring.folder}/fences`);
   assert.equal(Number(next), fence + 1, "nobody had to make a new token");
+});
+
+/** A command that holds the lock until its input ends. */
+const UNTIL_EOF = ["sh", "-c", "echo on; cat"];
+
+/** Returns the status of a node; undefined if none is running. */
+async function statusOf(ring: Ring, name: string, ...options: string[]) {
+  return (await runHere(ring.words(name, "status", "--json", ...options))).events[0];
+}
+
+test("a loser's temporary node stays for the holder, serves the next lock, and then ends", async () => {
+  await using ring = Ring.withLease(SHORT_LEASE, "a", "b");
+  const secret = ["--secret-file", `${ring.folder}/key`];
+  Deno.writeTextFileSync(secret[1], (await runHere(["secret"])).stdout, { mode: 0o600 });
+  const node = ring.start("b", ...secret);
+  const holder = ring.lock("a", secret, UNTIL_EOF);
+  await holder.output(/on/);
+  await node.stop();
+  // As in cron, the output is read to its end. So is a further copy of the pipe.
+  const loser = [...mpcommWords(), ...ring.words("b", "lock", "--try", ...secret, "--", "true")];
+  const args = ["-c", 'exec "$@" 7>&1', "sh", ...loser];
+  assert.equal((await new Deno.Command("sh", { args }).output()).code, 75);
+  assert.equal((await statusOf(ring, "b", ...secret))?.isTemporary, true);
+  assert.equal((await ring.runLockedHere("b", ["--try", ...secret], note(ring))).code, 75);
+  await holder.closeInput();
+  assert.equal((await holder.end()).code, 0);
+  await poll("the node's exit", async () => await statusOf(ring, "b", ...secret) === undefined);
+});
+
+test("a temporary node stays for the next holder, until a permanent one takes over", async () => {
+  await using ring = Ring.withLease(SHORT_LEASE, "a", "b");
+  const b = ring.start("b");
+  const first = ring.lock("a", [], UNTIL_EOF);
+  await first.output(/on/);
+  const second = ring.lock("b", [], UNTIL_EOF);
+  await ring.untilWaiting("b");
+  await first.closeInput();
+  assert.equal((await first.end()).code, 0);
+  assert.equal((await statusOf(ring, "a"))?.isTemporary, true);
+  await second.output(/on/);
+  await ring.start("a").event("listening");
+  await second.closeInput();
+  assert.equal((await second.end()).code, 0);
+  await b.stop();
 });
 
 test("status prints the node's state", async () => {

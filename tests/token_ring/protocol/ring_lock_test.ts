@@ -306,3 +306,25 @@ Deno.test("many concurrent users at all nodes are all served", () => {
   const requests = Array.from({ length: 200 }, (_, i) => [i % 20, ring.lock(i % 20, 1)] as const);
   ring.runUntilGranted(requests, 2000);
 });
+
+Deno.test("a node is needed while another one holds or awaits the lock", () => {
+  const ring = startedRing(3);
+  const needed = () => ring.running.filter((node) => ring.ring(node).isNeeded(ring.clock(node)));
+  assert.deepEqual(needed(), []);
+  const first = hold(ring, 0);
+  ring.run(3 * LEASE_MS);
+  assert.deepEqual(needed(), [1, 2]);
+  const second = ring.lock(1);
+  ring.run(3 * LEASE_MS);
+  assert.deepEqual(needed(), [0, 1, 2]);
+  ring.unlock(0, first);
+  ring.runUntilGranted([[1, second]]);
+  assert.deepEqual(needed().filter((node) => node !== 1), [0, 2]);
+  ring.unlock(1, second);
+  ring.run(LEASE_MS);
+  assert.deepEqual(needed(), []);
+  hold(ring, 2);
+  ring.kill(2);
+  ring.run(2 * LEASE_MS);
+  assert.deepEqual(needed(), []);
+});
