@@ -68,6 +68,23 @@ export async function listGroup(group: number): Promise<ProcessRow[]> {
   return [...table.values()].filter((row) => row.group === group);
 }
 
+/**
+ * Lists this process and its visible ancestors, nearest first.
+ *
+ * @throws {Error} if /proc and `ps` are both missing.
+ */
+export async function listAncestry(): Promise<ProcessRow[]> {
+  const table = listPids() === null ? await runPs() : null;
+  const rows: ProcessRow[] = [];
+  for (let pid = Deno.pid; !rows.some((row) => row.pid === pid);) {
+    const row = (table ?? await readProcesses([pid])).get(pid);
+    if (row === undefined) break;
+    rows.push(row);
+    pid = row.parent;
+  }
+  return rows;
+}
+
 /** Returns the PIDs in /proc, or null if /proc is missing or belongs to another PID namespace. */
 function listPids(): number[] | null {
   try {
@@ -165,11 +182,21 @@ export function isInBackground(table: ProcessTable, selfPid: number): boolean {
 }
 
 /** Returns the name of a process's program; "" if it has exited. */
-export async function processName(pid: number): Promise<string> {
+export function processName(pid: number): Promise<string> {
+  return readProcessText(pid, "comm", "ucomm");
+}
+
+/** Returns a process's command line, as `ps` shows it; "" if it has exited. */
+export function processTitle(pid: number): Promise<string> {
+  return readProcessText(pid, "cmdline", "args");
+}
+
+async function readProcessText(pid: number, procFile: string, psField: string): Promise<string> {
   if (Deno.build.os === "linux") {
-    return (await Deno.readTextFile(`/proc/${pid}/comm`).catch(() => "")).trim();
+    const text = await Deno.readTextFile(`/proc/${pid}/${procFile}`).catch(() => "");
+    return text.replaceAll("\0", " ").trim();
   }
-  const args = ["-o", "ucomm=", "-p", String(pid)];
+  const args = ["-o", `${psField}=`, "-p", String(pid)];
   const { stdout } = await programOutput("ps", { args, detached: true });
   return new TextDecoder().decode(stdout).trim();
 }

@@ -16,6 +16,7 @@ import {
 import type { TokenringOptions } from "./tokenring_options.ts";
 
 export { asUsageError } from "./machines_file.ts";
+export { checkNesting } from "./nested_lock.ts";
 
 /** @throws {UsageError} if the machines file, the secret or an option that refers to them is invalid. */
 export async function createConnector(

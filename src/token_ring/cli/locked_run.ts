@@ -30,6 +30,8 @@ export interface LockedRunOptions {
   readonly isTry: boolean;
   /** How long to wait for the lock. */
   readonly timeoutMs: number;
+  /** The ring's ID. */
+  readonly ring: string;
   readonly connector: RingConnector;
   readonly warn: (reason: string) => void;
 }
@@ -176,7 +178,7 @@ export class LockedRun {
     resolve: (result: AttemptResult) => void,
     forwarding: DisposableStack,
   ): LockListener {
-    const { command, terminal, isTry, signals, warn } = this.#options;
+    const { command, terminal, isTry, signals, ring, warn } = this.#options;
     let lossReason: string | null = null;
     return {
       granted: (fence, until) => {
@@ -185,7 +187,7 @@ export class LockedRun {
         // This process was suspended, and the lease has already expired.
         if (until <= now) return resolve({ type: "retry" });
         this.#isStarted = true;
-        command.start({ fence, leaseMs, remainingMs: until - now, countedFrom: now });
+        command.start({ ring, fence, leaseMs, remainingMs: until - now, countedFrom: now });
         void command.launched.then((wasLaunched) =>
           wasLaunched && this.#startForwardingSignals(forwarding)
         );

@@ -10,10 +10,11 @@ import { RejectedError } from "../../net/authenticator.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
 import { assertSupportsStartQuorum, RingClient } from "../host/ring_client.ts";
 import type { RingCommand, StartQuorum } from "../host/ring_lock.ts";
-import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
+import { computeRingId, localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
 import { createConnector } from "./lock_connector.ts";
 import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
-import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
+import { checkNesting } from "./nested_lock.ts";
+import { EXIT_BUSY, EXIT_TIMEOUT, nestedLockExitCode } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeNoQuorum, TokenringOutput } from "./tokenring_output.ts";
 import { TryTimer } from "./try_timer.ts";
@@ -43,6 +44,13 @@ export async function runTokenringAction(
       output.ok(command, "this machine no longer waits for another ring");
       return 0;
     }
+  }
+  const refusal = command === "lock"
+    ? await checkNesting(await computeRingId(machines), options.try, (text) => terminal.warn(text))
+    : null;
+  if (refusal !== null) {
+    output.reject(command, refusal);
+    return nestedLockExitCode(options);
   }
   const checkedAddress = await checkNode(nodeAddress, command, startQuorum, options.dead);
   using signals = catchSignals();

@@ -1,5 +1,6 @@
 /** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
+import { EXIT_USAGE } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -20,6 +21,11 @@ export const EXIT_LOST = 76;
 /** Exit code: the wait for the lock timed out, as in timeout(1). */
 export const EXIT_TIMEOUT = 124;
 
+/** Returns the exit code of a nested request. With `--timeout`, it is that of the futile wait. */
+export function nestedLockExitCode({ timeout }: TokenringOptions): number {
+  return timeout === undefined ? EXIT_USAGE : EXIT_TIMEOUT;
+}
+
 /** Runs the command while holding the lock. Returns the exit code. */
 export async function runTokenringLock(
   options: TokenringOptions,
@@ -36,9 +42,12 @@ export async function runTokenringLock(
   });
   const preparedCommand = await preparing.catch(() => null); // Usage errors are reported first.
   try {
-    const { asUsageError, createConnector } = await import("./lock_connector.ts");
+    const { asUsageError, checkNesting, createConnector } = await import("./lock_connector.ts");
     const connector = await createConnector(options, terminal, warn);
     const command = await preparing;
+    const ring = await connector.computeRingId();
+    const refusal = await checkNesting(ring, options.try, warn);
+    if (refusal !== null) throw new CommandError(refusal, nestedLockExitCode(options));
     using signals = catchSignals();
     const run = new LockedRun({
       command,
@@ -46,6 +55,7 @@ export async function runTokenringLock(
       signals,
       isTry: options.try,
       timeoutMs: options.timeout ?? Infinity,
+      ring,
       connector,
       warn,
     });

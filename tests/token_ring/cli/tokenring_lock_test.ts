@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { GuardConnection } from "../../../src/token_ring/host/guard/guard_connection.ts";
+import { commandLine } from "../../../src/os/shell_quote.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { ask } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { testWith } from "../../requirements.ts";
 import { poll } from "../../waiter.ts";
 import { lockAtOnce } from "./ring_storm.ts";
 import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE, test } from "./rings.ts";
@@ -244,6 +246,36 @@ test("a temporary node stays for the next holder, until a permanent one takes ov
   await second.closeInput();
   assert.equal((await second.end()).code, 0);
   await b.stop();
+});
+
+/** Returns a shell command that runs `lock` at a node. */
+function lockLine(ring: Ring, name: string, ...more: string[]): string {
+  return commandLine([...mpcommWords(), ...ring.words(name, "lock", ...more)]);
+}
+
+test("a nested lock on the same ring is refused at once, even inside another ring's", async () => {
+  await using ring = Ring.of("a", "b");
+  await using other = Ring.of("a");
+  await ring.startAll();
+  const script = [
+    `unset MPCOMM_FENCE; ${lockLine(ring, "a")}`,
+    lockLine(ring, "b", "--timeout", "1h", "--", "true"),
+    lockLine(ring, "a", "--try", "--", "true"),
+    lockLine(other, "a", "--", "sh", "-c", `echo other; ${lockLine(ring, "a", "--", "true")}`),
+  ].map((line) => `${line}; echo $?`).join("\n");
+  const { stdout, stderr } = await ring.runLocked("a", [], ["sh", "-c", script]);
+  assert.equal(stdout, "2\n124\n75\nother\n2\n");
+  assert.equal(stderr.match(/nested lock/g)?.length, 4, stderr);
+});
+
+testWith("Linux")("a daemon that a command has started gets the lock after it", async () => {
+  await using ring = Ring.of("a");
+  await ring.startAll();
+  const daemon = `setsid ${lockLine(ring, "a", "--", "echo", "next")}`;
+  const holder = ring.lock("a", [], ["sh", "-c", `${daemon} & cat`]);
+  await holder.complaint(/warning: nested lock/);
+  await holder.closeInput();
+  await holder.output(/next/);
 });
 
 test("status prints the node's state", async () => {
