@@ -2,7 +2,7 @@
 # Three machines have the same job in their crontab, but only one of them runs it at a time. On each,
 # a node of the ring runs as a service, and the crontab has a line that asks the node for the lock:
 #
-#   0 3 * * *  /usr/local/bin/mpcomm tokenring --machines /etc/mpcomm/machines.txt --name ada lock --try -- backup
+#   0 3 * * *  /usr/local/bin/mpcomm tokenring --machines /etc/mpcomm/machines.txt --name ada --start-quorum all lock --try -- backup
 #
 # The line takes the lease from its node. A long one lets the job survive a pause or a short outage.
 #

@@ -22,8 +22,8 @@ for name in ada ben cem; do
   echo "$name 127.0.0.1:$((port += 1))"
 done >"$dir/machines"
 for name in ada ben cem; do
-  mpcomm tokenring --machines "$dir/machines" --name $name --pace 50ms --json --quiet --start \
-    </dev/null >"$dir/$name.out" 2>&1 &
+  mpcomm tokenring --machines "$dir/machines" --name $name --pace 50ms --json --quiet \
+    --start --start-quorum all </dev/null >"$dir/$name.out" 2>&1 &
   nodes="$nodes $!"
   [ $name = ada ] && ada=$!
 done

@@ -130,7 +130,7 @@ for host in $peers; do await $host participant ': while-away'; done
 passed "persistent multicast: the backlog arrived after reconnect"
 
 # Token ring. A job keeps the lock a little after its last line, while that line travels here.
-for host in $peers; do start $host tokenring '$name --start'; done
+for host in $peers; do start $host tokenring '$name --start --start-quorum all'; done
 for host in $peers; do await $host tokenring 'Token [0-9]'; done
 for host in $peers; do
   on $host 'echo $$ >job.pid; exec ../mpcomm tokenring $name lock --timeout 90s -- \

@@ -35,23 +35,26 @@ export const command: Command<ParsedTokenringOptions> = {
     "this machine, and uses its lease. lock returns once the node has the lock; the node keeps " +
     "it until unlock.",
     "lock -- COMMAND waits for the lock, and runs a command while holding it. If a node with the " +
-    "given name runs on this machine, the command uses it; otherwise it becomes that node until " +
-    "the command exits. The command finds its fencing number, which grows with every grant, in " +
+    "given name runs on this machine, the command uses it; otherwise it becomes that node, which " +
+    "stays in the background while another node holds or awaits the lock. The command can't take " +
+    "the same lock again. It finds its fencing number, which grows with every grant, in " +
     "MPCOMM_FENCE. If the lease can't be extended, the command is terminated before the lease " +
     "expires. Its background processes keep the lock for up to 10 s, and are then killed. " +
     "Exit codes: the command's own; 75 if the lock is taken (--try), 124 if the " +
     "--timeout ran out, 76 if the lock was lost, 126 or 127 if the command can't be run or " +
-    "wasn't found, 1 for any other failure.",
+    "wasn't found, 2 for a nested lock, 1 for any other failure.",
     "With --json, stdout has the events listening, token, view, holder, quorum, locked, " +
     "unlocked, busy, lost, ok, error and warning.",
   ],
   parser,
   examples: {
-    "tokenring ada": "as ada of machines.txt or peers.json; type 'start', then 'lock'",
+    "tokenring ada --start-quorum all":
+      "as ada of machines.txt or peers.json; type 'start', then 'lock'",
     "tokenring ada status": "ask the running node, from another terminal",
-    "tokenring ada lock --timeout 10s -- make deploy": "only one of the machines deploys at a time",
+    "tokenring ada --start-quorum all lock --timeout 10s -- make deploy":
+      "only one of the machines deploys at a time",
     "tokenring ada unlock": "make the running node release the lock",
-    "tokenring ada --machines m.txt --start --json":
+    "tokenring ada --machines m.txt --start --start-quorum all --json":
       "a node for a program, or to run in the background",
   },
   shortHelp: {

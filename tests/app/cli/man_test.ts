@@ -195,7 +195,7 @@ ioTest(
         "mpcomm lab --topology lan --link duplicate=10%,reorder=20% --seed 7",
         `eval "$(mpcomm completion bash)"`,
         "~/.local/state/mpcomm/tokenring/RING-NAME.json",
-        "tokenring ada lock --timeout 10s -- make deploy",
+        "lock --timeout 10s -- make deploy",
         "São Paulo",
       ]
     ) assert.ok(stdout.includes(text), text);

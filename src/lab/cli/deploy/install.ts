@@ -122,7 +122,7 @@ function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[
     ],
     "Token ring": peers.map((host) => ({
       host,
-      args: ["tokenring", host.name, "--start"],
+      args: ["tokenring", host.name, "--start", "--start-quorum", "all"],
       input: ["lock", "unlock"],
     })),
     Gossip: peers.map((host, i) => {
