@@ -213,7 +213,7 @@ RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }
   "token-to-deaf": { witness: HELD_UP, from: 21 },
   "one-way-quorum": { witness: /^at .* node \d reported a quorum, although/ },
   "rejected-means-dead": { from: 70, witness: TWO_HOLDERS },
-  "previous-list-ignored": { witness: TWO_HOLDERS, from: 57 },
+  "previous-list-ignored": { witness: TWO_HOLDERS, from: 24 },
   "new-list-forgets-epochs": { witness: LOWER_FENCE, from: 6 },
   "new-list-forgets-support": { witness: TWO_HOLDERS, from: 6 },
   "start-quorum-ignored": { witness: LOWER_FENCE, from: 8 },
