@@ -422,7 +422,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const at = this.time.nowMs;
     const holder = this.#nodes[node]!;
     const peers = holder.machines.filter((peer) =>
-      peer !== node && this.#nodes[peer]!.maySupport(holder)
+      peer !== node && this.#nodes[peer]!.maySupport(holder, startedAt)
     );
     const job = { node, startedAt, at, peers, listSize: holder.machines.length };
     const wasHealthy = wasHolderHealthy(job, this.spans.all, {

@@ -100,6 +100,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   hasQuorumSince: Millis = Infinity;
   readonly users: SimulatedLockUser[] = [];
   readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
+  /** When the node last stopped waiting for a ring that was gone, in virtual time. */
+  #rivalGoneAt: Millis = -Infinity;
   #incarnation = 0;
   #exitCount = 0;
   /** The sender of the latest datagram. */
@@ -195,9 +197,13 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return this.#setup?.leaseMs ?? this.nextLeaseMs;
   }
 
-  /** Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind. */
-  maySupport(holder: SimulatedRingNode): boolean {
-    if (!this.takesPart || holder.#setup === null) return false;
+  /**
+   * Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind.
+   *
+   * @param grantedAt A node that still waited for another ring at that time skips the holder's epoch.
+   */
+  maySupport(holder: SimulatedRingNode, grantedAt: Millis): boolean {
+    if (!this.takesPart || holder.#setup === null || this.#rivalGoneAt > grantedAt) return false;
     const { file, leaseMs, state: { vote, lists } } = this.#setup!;
     return haveSameMachines(file, holder.#setup.file) && leaseMs === holder.leaseMs &&
       Math.max(vote.epoch, lists.floor) <= (holder.ringState?.epoch ?? 0);
@@ -606,7 +612,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         }),
       storeRivals: (rivals) =>
         step(() => this.#setup!.state.storeRivals(this.#setup!.translator.toStoredRivals(rivals))),
-      otherRingGone: () => world.onOtherRingGone(),
+      otherRingGone: () => {
+        this.#rivalGoneAt = world.time.nowMs;
+        world.onOtherRingGone();
+      },
       storeVote: (vote) =>
         step(() => {
           this.#setup!.state.store(vote);
