@@ -178,7 +178,9 @@ export function checkableCrashes(
     let faultFreeUntil = Infinity;
     for (const span of spans) {
       const isThisCrash = span.kind === "crash" && span.process === node && span.at === at;
-      if (isThisCrash || span.at === outageAt || (span.end !== null && span.end < faultFreeSince)) {
+      // Votes that were in flight can elect a node after the outage has begun.
+      const isPrecedingOutage = span.at === outageAt && span.end !== null && span.end <= at;
+      if (isThisCrash || isPrecedingOutage || (span.end !== null && span.end < faultFreeSince)) {
         continue;
       }
       faultFreeUntil = Math.min(faultFreeUntil, span.at);

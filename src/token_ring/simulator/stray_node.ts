@@ -9,7 +9,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { QUERY_INTERVAL_MS } from "../protocol/other_rings.ts";
-import { MAX_DRIFT, safeLeaseMs } from "../protocol/ring_options.ts";
+import { majoritySize, MAX_DRIFT, safeLeaseMs } from "../protocol/ring_options.ts";
 import { lineName } from "../protocol/state_file.ts";
 import { longestRoundTripMs } from "./ring_bounds.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
@@ -101,11 +101,13 @@ export class StrayNode {
     });
   }
 
-  /** A node that has never seen a token may join a node that hasn't noticed the stray one. */
+  /** A node that has never seen a token may join a majority that hasn't noticed the stray one. */
   #mustKeepWaiting(node: SimulatedRingNode): boolean {
     const isStrayNode = (line: string) => lineName(line) === toRingMachine(this.#node.self).name;
+    const unaware = this.#members.filter(({ waitsForOtherRing }) => !waitsForOtherRing);
+    const mayJoinOthers = unaware.length >= majoritySize(this.#members.length + 1);
     return node.storedRivals.some(({ sender, isYielding }) => isYielding && isStrayNode(sender)) ||
-      (node.waitsForOtherRing && this.#wasUndisturbed(node));
+      (node.waitsForOtherRing && !mayJoinOthers && this.#wasUndisturbed(node));
   }
 
   /** Nodes that have never had a ring ignore a stop notice. */
