@@ -3,7 +3,7 @@
  * acceptors:
  *
  * - A disk takes back no promise, acceptance or view, and votes in no ballot below its promise (P1a).
- * - A promise reports the disk's latest acceptance, and a ballot has one value.
+ * - A promise reports the disk's latest acceptance, and a ballot has one process and one value.
  * - A coordinator proposes once it has received a quorum of promises, and repeats the highest
  *   proposal among them (P2c), unless its own process has chosen that one freely.
  * - The first disk to store a view has received a quorum of acceptances for it, and all others store
@@ -27,6 +27,8 @@ export class OneSuccessorChecker implements Invariant {
   readonly #cluster: ObservedCluster;
   /** The proposals that didn't have to repeat an earlier one. */
   readonly #freeProposals = new Set<Proposal>();
+  /** By group ID, view and ballot. */
+  readonly #coordinators = new Map<string, ObservedProcess>();
 
   constructor(cluster: ObservedCluster) {
     this.#cluster = cluster;
@@ -52,7 +54,8 @@ export class OneSuccessorChecker implements Invariant {
     return `accepted a second value in ballot ${accepted.ballot} of view ${state.view.number}`;
   }
 
-  checkSent({ disk }: ObservedProcess, message: DurableMessage): Fault {
+  checkSent(process: ObservedProcess, message: DurableMessage): Fault {
+    const { disk } = process;
     if (message.type !== "paxos" || message.body.type === "outbid") return null;
     const { view, body } = message;
     if (body.type === "decided") {
@@ -62,8 +65,17 @@ export class OneSuccessorChecker implements Invariant {
       }
       return `announced another view ${view + 1} than it has stored`;
     }
-    const fault = this.#checkVote(disk.image, view, body);
+    const fault = this.#checkVote(disk.image, view, body) ??
+      (body.type === "freeze" ? this.#checkCoordinator(process, view, body.ballot) : null);
     return fault && `sent ${body.type} for ballot ${body.ballot} of view ${view} ${fault}`;
+  }
+
+  #checkCoordinator(process: ObservedProcess, view: number, ballot: number): Fault {
+    const { disk } = process;
+    const key = `${disk.image.state!.groupId} ${view} ${ballot}`;
+    const coordinator = this.#coordinators.getOrInsert(key, process);
+    if (coordinator === process || this.#cluster.logOf(disk)!.hasRollback) return null;
+    return `although ${coordinator.label} has used that ballot`;
   }
 
   #checkVote(image: DiskImage, view: number, body: Exclude<PaxosBody, { type: "decided" }>): Fault {
@@ -100,7 +112,7 @@ export class OneSuccessorChecker implements Invariant {
     return `${what}, and ignored the proposal of ballot ${Math.max(...highestBallots)}`;
   }
 
-  #checkDecision({ disk, before, after, log }: Sync, ended: ObservedView): Fault {
+  #checkDecision({ disk, before, after }: Sync, ended: ObservedView): Fault {
     const view = after.state.view!;
     const what = `was the first to store view ${view.number}`;
     if (view.number !== ended.view.number + 1 || storedViewOf(before) !== ended.view.number) {
@@ -113,14 +125,8 @@ export class OneSuccessorChecker implements Invariant {
       return `${what}, which isn't the proposal that it has accepted`;
     }
     const acceptances = [self, ...ended.repliesTo(disk, accepted.ballot).acceptances];
-    if (!ended.isQuorum(acceptances)) {
-      return `${what}, with only the acceptances of ${describeVoters(acceptances)}`;
-    }
-    if (log!.hasRollback) return null;
-    const rival = ended.proposals.values().find(({ ballot, successor }) =>
-      ballot > accepted.ballot && !this.#isViewOf(successor, view)
-    );
-    return rival ? `${what}, although ballot ${rival.ballot} has proposed another one` : null;
+    if (ended.isQuorum(acceptances)) return null;
+    return `${what}, with only the acceptances of ${describeVoters(acceptances)}`;
   }
 
   #hasValue(observed: ObservedView, ballot: number, successor: DurableSuccessor): boolean {
