@@ -13,7 +13,8 @@
  * Between regions, a round trip is a large part of a lease. So the backoff grows with the measured
  * round trips, and pre-votes overlap with the end of the old holder's lease. Random delays can't
  * keep distant candidates apart, so they start in the order of their ranks. If two still request
- * votes in the same epoch, the one with the higher incarnation yields.
+ * votes in the same epoch, the one that has seen the older token yields, or else the one with the
+ * higher incarnation.
  */
 
 import { assert } from "../../base/assert.ts";

@@ -270,8 +270,10 @@ export class ElectionLayer {
     const { location, membership } = this.#transport;
     const { epoch, lastToken: candidateVersion } = message;
     const isOutdated = location.isOutdated(candidateVersion);
-    // Node numbers can't break a tie: they depend on the order of each node's file.
-    const winsTie = message.incarnation < incarnation;
+    // Voters may refuse the candidate with the older token, so that one must not win a tie. Node
+    // numbers can't break the rest: they depend on the order of each node's file.
+    const winsTie = location.isNew(candidateVersion) ||
+      (!isOutdated && message.incarnation < incarnation);
     const refusal = this.#election.checkVoteRequest(from, epoch, isOutdated, winsTie, now);
     if (refusal !== null) return outbox.send(from, { type: "refuse", epoch, ...refusal });
     const lastVote = this.#acceptor.vote;

@@ -7,7 +7,7 @@ import { Election } from "../../../src/token_ring/protocol/election.ts";
 import { GRANTS_PER_EPOCH, isPreVote } from "../../../src/token_ring/protocol/messages.ts";
 import { RoundTrips } from "../../../src/token_ring/protocol/round_trips.ts";
 import { ringContext } from "./ring_context.ts";
-import { assertServed, epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
+import { assertServed, begunRing, epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
 /** Runs until the token has next arrived at a node, and has been acknowledged. */
@@ -134,4 +134,26 @@ Deno.test("after its file is reordered, a node doesn't vote again for its candid
   ring.boot(0);
   ring.forge(1, 0, { ...proposal, incarnation: 22 });
   assert.deepEqual([ring.sent.get("promise"), ring.sent.get("refuse")], [1, 1]);
+});
+
+Deno.test("of two candidates in one epoch, the one that has seen an older token yields", () => {
+  // The restarted node gets the lowest incarnation, which breaks other ties.
+  let incarnation = 100;
+  const ring = begunRing({
+    size: 3,
+    leaseMs: LEASE_MS,
+    nodeOptions: () => ({ incarnation: incarnation-- }),
+  });
+  hold(ring, 2);
+  ring.run(LEASE_MS);
+  ring.kill(2);
+  ring.restart(0);
+  const candidates = new Set<number>();
+  ring.fate = (from, _to, message) => {
+    if (message.type !== "propose" || isPreVote(message)) return [HOP_MS];
+    candidates.add(from);
+    return from === 1 && candidates.size === 2 ? [HOP_MS] : [];
+  };
+  ring.runUntil(() => ring.owners.length > 0);
+  assert.deepEqual([ring.owners, epochsOf(ring)], [[1], [1, 2]]);
 });
