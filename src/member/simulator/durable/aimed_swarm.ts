@@ -97,6 +97,7 @@ export function drawAimedRun(seed: number, random: Random): DurableSimulationOpt
           moments: ["roster", "catch-up", "snapshot"],
           resizes: 2,
           diskLosses: 3,
+          disasters: pick(0, 2, 2),
           fetchFailureRate: pick(0, 0.1),
           partitions: 2,
           rejectRate: 0.7,
