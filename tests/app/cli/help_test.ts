@@ -254,6 +254,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--connections FATE,...",
     "--absentees SWITCH",
     "--failover SWITCH",
+    "--rollback SWITCH",
     "--aimed-cuts N",
     "--backup-drills N",
     "--bad-messages PERCENT",

@@ -332,26 +332,16 @@ Deno.test("a voter may copy entries after its promise, and answer a confirmed re
   assert.equal(steps.violation, null);
 });
 
-Deno.test("copies may get new IDs in the view that admits them, but no other disks", () => {
-  for (const areCopies of [true, false]) {
-    const steps = new ForgedSteps();
-    for (const name of "abc") {
-      if (areCopies) makeCopy(steps, name);
-      else steps.restart(name);
-    }
-    const successor = {
-      members: [..."abc"].map((name) => ({ name, id: steps.idOf(name) })),
-      roster: [..."abc"].map((name) => ({ name, diskId: `new-${name}` })),
-      cut: [1],
-    };
-    steps.promise("abc");
-    steps.accept("abc", successor);
-    for (const name of "abc") {
-      steps.store(name, viewOf(2, successor), { diskId: `new-${name}`, isUnconfirmedCopy: false });
-    }
-    if (areCopies) assert.equal(steps.violation, null);
-    else assert.match(steps.violation!, /changes a and b and c at once/);
-  }
+Deno.test("a view may not replace several disks", () => {
+  const steps = new ForgedSteps();
+  for (const name of "abc") steps.restart(name);
+  steps.promise("abc");
+  steps.accept("abc", {
+    members: [..."abc"].map((name) => ({ name, id: steps.idOf(name) })),
+    roster: [..."abc"].map((name) => ({ name, diskId: `new-${name}` })),
+    cut: [1],
+  });
+  assert.match(steps.violation!, /changes a and b and c at once/);
 });
 
 Deno.test("only a declared rollback excuses a view that cuts off a committed entry", () => {

@@ -69,18 +69,12 @@ export class ObservedCluster {
     return this.logOf(disk)?.views.get(number);
   }
 
-  /**
-   * Returns the names that have another disk than in an earlier roster, or are in only one of the
-   * two. A copy that takes part may get a new ID, and still counts as the same disk.
-   */
+  /** Returns the names that have another disk than in an earlier roster, or are in only one of the two. */
   listRosterChanges(earlier: Roster, later: Configuration): string[] {
     const names = new Set([...earlier, ...later.roster].map(({ name }) => name));
     return [...names].filter((name) => {
       const oldId = earlier.find((entry) => entry.name === name)?.diskId;
-      const newId = later.roster.find((entry) => entry.name === name)?.diskId;
-      if (!oldId || !newId || oldId === newId) return oldId !== newId;
-      const participant = listParticipants(later).find((member) => member.name === name);
-      return !(participant && this.findProcess(participant.id)?.disk.copiedIds.has(oldId));
+      return oldId !== later.roster.find((entry) => entry.name === name)?.diskId;
     });
   }
 
@@ -98,7 +92,6 @@ export class ObservedCluster {
       process: null,
       isCopy,
       usedIds: new Set(),
-      copiedIds: new Set(),
     };
     this.#disks[number] = disk;
     this.#recordMessages(disk);
@@ -197,7 +190,6 @@ export class ObservedCluster {
     if (state === null) return;
     disk.usedIds.add(state.diskId);
     disk.isCopy ||= state.isUnconfirmedCopy;
-    if (disk.isCopy) disk.copiedIds.add(state.diskId);
   }
 
   /** Returns the view that has ended, if this one is new to the group. */

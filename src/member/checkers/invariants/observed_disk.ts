@@ -14,9 +14,8 @@ export interface ObservedDisk {
   process: ObservedProcess | null;
   /** Whether it is a copy, and no view has included one of its processes since. */
   isCopy: boolean;
-  /** The IDs that it has had, and those of them under which it was a copy. */
+  /** The IDs that it has had. */
   readonly usedIds: Set<string>;
-  readonly copiedIds: Set<string>;
 }
 
 export interface ObservedProcess {

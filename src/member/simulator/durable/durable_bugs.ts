@@ -33,7 +33,12 @@ import {
   RosterViewChange,
   type RosterViewChangeContext,
 } from "../../protocol/durable/roster_view_change.ts";
-import { type DurableStore, StorageError, type Vote } from "../../protocol/durable/store.ts";
+import {
+  type DurableStore,
+  type MemberState,
+  StorageError,
+  type Vote,
+} from "../../protocol/durable/store.ts";
 import { type Candidate, planView, type ViewPlan } from "../../protocol/durable/view_plan.ts";
 import type { DurableParts } from "./durable_parts.ts";
 
@@ -296,10 +301,8 @@ class ReadWithoutQuorum extends ReadBarrier {
   }
 }
 
-class ForgottenCommits extends DurableLog {
-  override get highestCommitIndex(): number {
-    return this.committedIndex;
-  }
+function forgetCommits(store: DurableStore, state: MemberState): DurableLog {
+  return new DurableLog(withOverrides(store, { commitIndex: 0 }), { ...state, progress: [] });
 }
 
 function planUnmarkedCopies(...args: Parameters<typeof planView>): ViewPlan | null {
@@ -445,7 +448,7 @@ const BUGS: readonly DurableBug[] = [
     explanation: "a restart forgets the commit index, so a majority of reverted disks overwrites " +
       "the only copy of delivered messages",
     caughtBy: "rollback",
-    parts: withFactories({ makeLog: (...args) => new ForgottenCommits(...args) }),
+    parts: withFactories({ makeLog: forgetCommits }),
   },
   {
     name: "log-cut-at-damage",

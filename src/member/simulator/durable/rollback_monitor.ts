@@ -58,7 +58,8 @@ export class RollbackMonitor {
   start(): void {
     const { time, processRandom: random } = this.#world;
     const servers = shuffled(this.#cluster.servers, random);
-    const counts = [1, Math.floor(servers.length / 2) + 1, servers.length];
+    const majority = Math.floor(servers.length / 2) + 1;
+    const counts = [1, majority, majority, servers.length];
     const backups = new Map<Server, SimulatedDisk>();
     const isAtOnce = random.chance(0.5);
     for (const server of servers.slice(0, counts[random.below(counts.length)])) {
