@@ -96,7 +96,7 @@ export class DataDirectory implements DurableStore {
     // A copy of a running member may have a later marker than database.
     this.commitIndex = Math.min(commitIndex, this.lastIndex);
     syncFolderSync(path);
-    // Whoever has made an empty directory may not have synced its name.
+    // A user's mkdir, or a start that was killed, may have left the directory's name unsynced.
     if (stored === null) syncFolderSync(dirname(path));
     this.#fileIdentity = this.#identify(DATABASE_FILE);
     this.#walIdentity = this.#identify(`${DATABASE_FILE}-wal`);

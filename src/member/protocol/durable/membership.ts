@@ -598,9 +598,8 @@ export class Membership {
     if (!status.hears.includes(this.#self.id)) return;
     this.#reportedCopies.set(from.name, from.id);
     this.#context.reportChange(
-      `${from.name} at ${
-        formatAddress(from)
-      } uses a copy of its data directory, or an outdated one`,
+      `${from.name} at ${formatAddress(from)} uses a copy of its data directory, ` +
+        "or an outdated one",
     );
   }
 
