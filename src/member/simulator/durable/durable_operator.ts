@@ -136,6 +136,7 @@ export class DurableOperator {
       // This is a copy of the restored directory from before then, which would wait for good.
       const { state } = server.disk.cached;
       if (state !== null && isNewlyRestored(state)) this.#wipe(server);
+      else if (this.#hasReplacedGroup(server)) this.#wipe(server);
     }
     const { nowMs } = this.#world.time;
     const isStuck = !cluster.isMajority(cluster.servers) &&
@@ -145,6 +146,12 @@ export class DurableOperator {
     this.#switchOffRemoved();
     const change = this.pendingChange;
     if (change !== null) this.#request(change);
+  }
+
+  /** Whether a directory that the operator forgot after a recovery has lived on as a copy. */
+  #hasReplacedGroup({ disk: { cached: { state }, isRestored } }: Server): boolean {
+    return isRestored && this.#world.counts.recoveries > 0 && Boolean(state?.view) &&
+      state!.groupId !== this.#cluster.latest!.groupId;
   }
 
   /**
