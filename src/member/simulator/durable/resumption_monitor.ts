@@ -149,7 +149,9 @@ export class ResumptionMonitor {
   }
 
   #awaitRollback(): void {
-    if (!this.#world.options.faults.hasRollback) return this.#onEnd();
+    // A restart would find the damage, and only the operator could repair it.
+    const hasDamage = this.#cluster.servers.some(({ disk }) => disk.hasDamage);
+    if (!this.#world.options.faults.hasRollback || hasDamage) return this.#onEnd();
     this.#operator.isAway = true;
     for (const server of this.#cluster.servers) this.#cluster.start(server);
     new RollbackMonitor(this.#world, this.#cluster, (badRollback) => {

@@ -110,7 +110,7 @@ export class RollbackMonitor {
     }
   }
 
-  /** Starts the next member once all earlier ones hear each other. */
+  /** Starts the next member once all earlier ones hear each other, and have copied one view. */
   #startInTurn(): void {
     const started = this.#cluster.servers.filter((server) => !this.#awaitingTurn.includes(server));
     const hearsAll = ({ process }: Server) =>
@@ -118,7 +118,8 @@ export class RollbackMonitor {
       started.every(({ process: other }) =>
         other === process || (other !== null && process.heardIds.includes(other.id))
       );
-    if (this.#awaitingTurn.length === 0 || !started.every(hearsAll)) return;
+    const views = new Set(started.map(({ disk }) => disk.cached.state!.view!.number));
+    if (this.#awaitingTurn.length === 0 || views.size > 1 || !started.every(hearsAll)) return;
     this.#cluster.start(this.#awaitingTurn.shift()!);
     this.#returnedAt = this.#world.time.nowMs;
   }
