@@ -368,6 +368,7 @@ export class Membership {
     if (this.#isGroupGone) {
       this.#catchUp.cancel();
       log.update({ groupId: null });
+      log.sync(); // The next heartbeat may make this disk a founder of another group.
     }
     if (log.state.groupId === null && this.#hasListened) this.#tryBootstrap(now);
     if (this.#change !== null && now >= this.#change.until) this.#change = null;

@@ -320,8 +320,7 @@ export class ScriptedMember {
     const { diskId, groupId, view, vote: { promisedBallot, accepted } } = state!;
     const lastIndex = firstIndex + entries.length - 1;
     const isSynced = {
-      heartbeat: () =>
-        sent.status.diskId === diskId && [groupId, null].includes(sent.status.groupId),
+      heartbeat: () => sent.status.diskId === diskId && sent.status.groupId === groupId,
       stored: () => view!.number === sent.view && lastIndex >= sent.index,
       freeze: () => promisedBallot === sent.ballot,
       frozen: () => promisedBallot === sent.ballot && lastIndex >= sent.held[0],
