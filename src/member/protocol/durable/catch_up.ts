@@ -271,8 +271,10 @@ export class CatchUp {
 
   /** @param index Up to here at most, this log is part of the history before the provider's view. */
   #checkCommits(providerView: number, index: number): void {
-    const { viewNumber, highestCommitIndex } = this.#log;
-    if (providerView > viewNumber && index < highestCommitIndex) this.#context.onLostCommits();
+    const { viewNumber, isCopying, highestCommitIndex, finalIndex } = this.#log;
+    // A snapshot proves commits too, but one from a later view may be ahead of the provider.
+    const committedIndex = isCopying ? highestCommitIndex : finalIndex;
+    if (providerView > viewNumber && index < committedIndex) this.#context.onLostCommits();
   }
 
   #startDownload({ name }: Member, snapshot: SnapshotInfo): boolean {

@@ -386,3 +386,11 @@ Deno.test("completeness: a replaced proposal that a snapshot has overtaken prove
   while (b.fetch !== null && b.failure === null) b.serve(source);
   assert.deepEqual([b.failure, b.log.viewNumber, b.log.snapshotIndex], [null, 2, 7]);
 });
+
+Deno.test("completeness: a snapshot of the stored view proves commits that a power cut has forgotten", () => {
+  const log = logOf([1, 1, 1], viewOf(1, 0));
+  takeSnapshot(log, 3);
+  const { exchange, lostCount } = connect(log, logOf([1, 2, 2, 2], viewOf(2, 1)));
+  exchange(1);
+  assert.equal(lostCount(), 1);
+});
