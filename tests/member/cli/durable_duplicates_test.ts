@@ -34,7 +34,7 @@ ioTest("a copy or an empty directory replaces a voter only once that has stopped
   const moved = elsewhere.start("a", ["--data", group.directory("copy")]);
   await untilView(moved, "abc");
   await untilDelivered(moved, "two");
-  const change = new RegExp(`the voter a has replaced disk .* moved from .* to ${address}`);
+  const change = new RegExp(`the voter a has moved from .* to ${address}`);
   for (const member of [b, c]) {
     await member.event("warning", ({ reason }) => change.test(String(reason)));
   }
