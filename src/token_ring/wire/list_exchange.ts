@@ -230,6 +230,8 @@ export class ListExchange {
     const part = decodeListPart(bytes);
     if (part === null || sender === undefined) return false;
     const from = { host: sender.hostname, port: sender.port };
+    // A part names its sender's own list, which is the only one that a restarted sender must know.
+    this.#codecs.useList(part.group, part.from);
     const isIncomplete = !this.isKnownList(part.group) && this.#storePart(part, from);
     // Prevent amplification: an unknown host must send a list to get one.
     const mayReply = part.machines.length > 0 || this.#host.destinations.hasHost(from.host);

@@ -57,6 +57,13 @@ export class RingCodecs {
     if (node !== this.#options.self) this.#codecByNode[node] = codec;
   }
 
+  /** Sends with a known list from now on to the node that has `wireNumber` in that list. */
+  useList(listId: number, wireNumber: ProcessId): void {
+    const codec = this.#codecs.find(({ group }) => group === listId);
+    if (codec === undefined || wireNumber >= this.#options.size) return;
+    this.#codecByNode[codec.toLocalNode(wireNumber)] = codec;
+  }
+
   /** Decodes a datagram. Returns "other ring" if its list is unknown. */
   decode(bytes: Uint8Array): RingDecodeResult {
     for (const codec of this.#codecs) {

@@ -159,6 +159,11 @@ export class RingDatagramCodec {
     }
   }
 
+  /** Translates a node's number on the wire to its local number. */
+  toLocalNode(wireNumber: ProcessId): ProcessId {
+    return this.#toLocalNumbers?.renumberNode(wireNumber) ?? wireNumber;
+  }
+
   /** Translates a decoded datagram to local node numbers. */
   #toLocal(datagram: RingDatagram): RingDatagram {
     if (this.#toLocalNumbers === null) return datagram;

@@ -144,6 +144,33 @@ Deno.test("nodes with the same file never exchange lists", async () => {
   assert.equal(ada.listDatagrams + ben.listDatagrams, 0);
 });
 
+Deno.test("restarted nodes stop sending in the orders that their peers' earlier processes used", async () => {
+  const all = new Map<string, Node>();
+  const adasOldFile = MACHINES.toReversed();
+  const bensOldFile = [...MACHINES.slice(3), ...MACHINES.slice(0, 3)];
+  const leave: RingMessage = { type: "leave", incarnation: 1 };
+  const oldAda = await Node.open(all, "ada", adasOldFile);
+  const oldBen = await Node.open(all, "ben", bensOldFile);
+  const ben = await Node.open(all, "ben", MACHINES);
+  oldAda.send(leave, ben);
+  await ben.hears();
+
+  const ada = await Node.open(all, "ada", MACHINES);
+  const cem = await Node.open(all, "cem", bensOldFile);
+  cem.send(leave, ada);
+  await ada.hears();
+  oldBen.send(leave, ada); // The network has delayed this datagram.
+  await ada.hears();
+
+  // Each now sends in an order that the other has never seen, so the first datagram is lost.
+  ada.send(leave, ben);
+  assert.deepEqual(ben.heard, []);
+  ada.send(leave, ben);
+  ben.send(leave, ada);
+  assert.deepEqual(ben.heard, [{ from: "ada", message: leave }]);
+  assert.deepEqual(ada.heard, [{ from: "ben", message: leave }]);
+});
+
 Deno.test("nodes of different rings both report the difference", async () => {
   const [a, b, c] = MACHINES as [RingMachine, RingMachine, RingMachine];
   const moved = { name: "cem", address: { host: "10.0.0.9", port: 7001 } };
