@@ -37,6 +37,8 @@ interface MachineState {
   tokenRequestExpiresAt: Millis;
   /** The token requests that it has sent from outside the view since it last owned the token. */
   outsideRequestCount: number;
+  /** How often this node has admitted it in this epoch, since it last owned the token. */
+  admissionCount: number;
 }
 
 /** The next member, and the view to send with the token. */
@@ -59,6 +61,8 @@ export class Membership {
   #epoch = 0;
   /** Whether a node has joined, left or restarted since the view was last revised. */
   #needsRevision = false;
+  /** The joiner that gets the token next, because it has been removed each time before its turn. */
+  #starvedJoiner: ProcessId | null = null;
 
   constructor(context: RingContext, reachability: Reachability) {
     this.#self = context.self;
@@ -73,6 +77,7 @@ export class Membership {
       waitingSince: -Infinity,
       tokenRequestExpiresAt: -Infinity,
       outsideRequestCount: 0,
+      admissionCount: 0,
     }));
   }
 
@@ -87,6 +92,7 @@ export class Membership {
     this.#reachability.reset(node);
     machine.incarnation = incarnation;
     machine.outsideRequestCount = 0;
+    machine.admissionCount = 0;
     machine.tokenRequestExpiresAt = -Infinity;
     this.#needsRevision = true;
   }
@@ -131,6 +137,7 @@ export class Membership {
     const machine = this.#machines[node]!;
     machine.tokenRequestExpiresAt = -Infinity;
     machine.outsideRequestCount = 0;
+    machine.admissionCount = 0;
   }
 
   // --- waiting nodes
@@ -209,6 +216,7 @@ export class Membership {
   adopt(view: RingView, epoch: number): boolean {
     if (epoch < this.#epoch) return false;
     if (epoch === this.#epoch && view.number <= this.#view.number) return false;
+    if (epoch > this.#epoch) this.#forgetAdmissions();
     this.#view = view;
     this.#epoch = epoch;
     for (const { node, incarnation, next } of view.members) {
@@ -229,8 +237,40 @@ export class Membership {
     if (!this.#needsRevision) return token.view;
     this.#needsRevision = false;
     const view = this.#computeNextView(token, isLeaving, now);
-    if (view !== token.view) this.adopt(view, token.epoch);
+    if (view === token.view) return view;
+    this.adopt(view, token.epoch);
+    for (const { node, incarnation } of view.members) {
+      if (!viewIncludes(token.view, node, incarnation)) this.#recordAdmission(node, now);
+    }
     return view;
+  }
+
+  #recordAdmission(node: ProcessId, now: Millis): void {
+    const machine = this.#machines[node]!;
+    if (machine.tokenRequestExpiresAt <= now) return;
+    const countToExceed = this.#starvedJoiner === null
+      ? 1
+      : this.#machines[this.#starvedJoiner]!.admissionCount;
+    if (++machine.admissionCount > countToExceed) this.#starvedJoiner = node;
+  }
+
+  /** An election leaves out all nodes that haven't voted, which doesn't indicate a cut link. */
+  #forgetAdmissions(): void {
+    this.#starvedJoiner = null;
+    for (const machine of this.#machines) machine.admissionCount = 0;
+  }
+
+  /**
+   * Returns the hop to a waiting node that this node has admitted repeatedly; null if there is none.
+   * Its predecessor in ring order evidently can't reach it, so it is moved to just after this node.
+   */
+  claimHopToStarvedJoiner(view: RingView, now: Millis): NextHop | null {
+    const joiner = this.#starvedJoiner;
+    this.#starvedJoiner = null;
+    if (joiner === null || this.#reachability.isSuspected(joiner, now)) return null;
+    this.#machines[joiner]!.admissionCount = 0;
+    const nextView = withSuccessor(view, this.#self, ({ node }) => node === joiner);
+    return nextView === null ? null : { view: nextView, to: findSuccessor(nextView, this.#self) };
   }
 
   /** Returns the hop with which this node leaves the view, assuming that all members reply. */

@@ -111,6 +111,8 @@ export class TokenTransport {
   chooseNextHop(now: Millis, isLeaving = this.#ring.isLeaving): NextHop | null {
     const { membership, reachability } = this;
     const token = this.#ring.token!;
+    const joinerHop = membership.claimHopToStarvedJoiner(token.view, now);
+    if (joinerHop !== null && !isLeaving) return joinerHop;
     const hop = isLeaving
       ? membership.hopWithoutSelf(token, now)
       : { view: token.view, to: this.#ring.successor };

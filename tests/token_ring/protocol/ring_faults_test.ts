@@ -204,6 +204,36 @@ Deno.test("while two nodes can't reach each other, all nodes are served repeated
   for (let round = 0; round < 3; round++) assertServed(ring, ring.running, 3 * REPAIR_MS);
 });
 
+Deno.test("no node starves behind cut links while all nodes run jobs in a loop", () => {
+  const scenes = [
+    // Node 2 doesn't hear the requests of its successor, and forgets them during a long job.
+    { size: 3, jobMs: 1000, links: ["0>2"] },
+    { size: 3, jobMs: 1000, links: ["0>2", "2>0"] },
+    // Node 0 removes one successor and moves the other. Admitting the first undoes that move.
+    { size: 5, jobMs: 200, links: ["0>2", "1>0"] },
+    { size: 5, jobMs: 1000, links: ["0>1", "2>0"] },
+    // Node 0 has lost both of its neighbors.
+    { size: 5, jobMs: 1000, links: ["0>1", "0>4"] },
+  ];
+  for (const { size, jobMs, links } of scenes) {
+    const ring = startedRing(size);
+    cut(ring, (from, to) => links.includes(`${from}>${to}`));
+    const requests = ring.running.map((node) => ring.lock(node, jobMs));
+    const runJobs = (durationMs: number) => {
+      for (const until = ring.now + durationMs; ring.now < until; ring.run(100)) {
+        for (const node of ring.running) {
+          if (ring.isGranted(node, requests[node]!)) requests[node] = ring.lock(node, jobMs);
+        }
+      }
+    };
+    runJobs(8 * LEASE_MS);
+    const grantsBefore = ring.grants.length;
+    runJobs(6 * size * jobMs);
+    const served = new Set(ring.grants.slice(grantsBefore));
+    assert.deepEqual(ring.running.filter((node) => !served.has(node)), [], `${links} of ${size}`);
+  }
+});
+
 Deno.test("a holder that reaches a majority but receives nothing loses the lock in time", () => {
   const ring = startedRing(5);
   hold(ring, 0);
