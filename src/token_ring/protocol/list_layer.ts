@@ -446,7 +446,7 @@ export class ListLayer {
     const isCompleted = this.#countEstablishedReports() >= majoritySize(this.#context.size);
     this.#waitReason = isCompleted && !this.#isYielding ? null : this.#advanceRivalWait(now);
     if (this.#waitReason !== null) return;
-    if (isCompleted) {
+    if (isCompleted && this.#hasLeftEstablishedList) {
       RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#completeChange(0, now);
     }
@@ -467,6 +467,16 @@ export class ListLayer {
       return this.#completeChange(EPOCHS_SKIPPED_FOR_DEAD, now);
     }
     this.#waitReason = this.#computePreviousListWait([...ownIds, ...deadIds]);
+  }
+
+  /**
+   * Whether this process has come straight from a list in which the node took part. Otherwise the
+   * node may have reported to a change that is still under way, and that counts on it to stay away
+   * from the current list. The current list's majority may then predate that change.
+   */
+  get #hasLeftEstablishedList(): boolean {
+    const { previous, isUsed } = this.#history;
+    return previous.length === 1 && !isUsed && this.#context.vote.epoch > 0;
   }
 
   /**
