@@ -37,6 +37,7 @@ import {
   type MachineId,
   type MachineList,
   MAX_EPOCH,
+  MAX_INCARNATION,
   MAX_PREVIOUS_LISTS,
   type RingMessage,
   type Vote,
@@ -154,6 +155,11 @@ export class ListLayer {
   #storedRivals = "[]";
   #waitReason: ListWait | null = null;
   #nextQueryAt: Millis;
+  /**
+   * The `incarnation` in queries, which reports echo. It changes when a machine turns out to be in
+   * another ring, whose start a reply to an earlier query may predate.
+   */
+  #queryId: number;
   /** When the wait is reported as a loss of quorum; null once its end has been handled. */
   #reportNoQuorumAt: Millis | null = null;
   #campaignFloor: number;
@@ -172,6 +178,7 @@ export class ListLayer {
     this.#deadLeasesExpireAt = now + this.#previousLeaseMs;
     this.#isEstablished = previous.length === 0 && vote.epoch > 0;
     this.#nextQueryAt = now;
+    this.#queryId = context.incarnation;
     this.#campaignFloor = context.otherRingsEpochFloor ?? 0;
     acceptor.observeEpoch(epochFloor);
     if (this.#isEstablished) this.startQuorum.end();
@@ -336,8 +343,8 @@ export class ListLayer {
 
   receiveReport(from: ProcessId, report: ListReport, now: Millis): void {
     this.#campaignFloor = Math.max(this.#campaignFloor, report.floor);
-    // A reply to an earlier process may come from a node that has changed its list again since.
-    if (report.toIncarnation !== this.#context.incarnation || this.#waitReason === null) return;
+    // A reply with another ID may come from a node that has changed its list again since.
+    if (report.toIncarnation !== this.#queryId || this.#waitReason === null) return;
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
@@ -363,6 +370,7 @@ export class ListLayer {
       this.#isYielding = true;
       this.#isEstablished = false;
     }
+    if (this.#otherRings.showsNewRing(other)) this.#queryId = (this.#queryId % MAX_INCARNATION) + 1;
     this.#otherRings.record(other, now);
     this.#updateWait(now);
     if (this.#waitReason !== null) this.#storeRivals();
@@ -418,7 +426,7 @@ export class ListLayer {
 
   get #query(): ListQuery {
     const isChanging = this.#state.previous.length > 0;
-    return { type: "query", incarnation: this.#context.incarnation, isChanging };
+    return { type: "query", incarnation: this.#queryId, isChanging };
   }
 
   #updateWait(now: Millis): void {

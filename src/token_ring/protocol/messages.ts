@@ -16,6 +16,8 @@ export const GRANTS_PER_EPOCH = 1_000_000_000;
 /** The highest epoch for which a fencing number is still a safe integer. */
 export const MAX_EPOCH = 9_000_000;
 
+export const MAX_INCARNATION = 0xffff_ffff;
+
 export interface RingMember {
   readonly node: ProcessId;
   readonly incarnation: number;
@@ -188,7 +190,7 @@ export interface ListQuery {
 /** Confirms that the sender uses this list, and no longer supports a token of any other list. */
 export interface ListReport {
   readonly type: "report";
-  /** The incarnation that sent the query. */
+  /** The `incarnation` of the query. */
   readonly toIncarnation: number;
   readonly floor: number;
   /** Whether the sender takes part in the ring and knows that the ring has been started. */

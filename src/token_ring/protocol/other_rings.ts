@@ -73,6 +73,11 @@ export class OtherRings {
     });
   }
 
+  /** Returns whether an answer revokes its sender's stop, or is the first to show its quorum. */
+  showsNewRing({ sender, hasQuorum }: OtherRing): boolean {
+    return this.#stoppedAt.has(sender) || (hasQuorum && !this.#answers.get(sender)?.ring.hasQuorum);
+  }
+
   /** Records an answer. */
   record(other: OtherRing, now: Millis): void {
     const answer = this.#answers.get(other.sender);

@@ -38,6 +38,7 @@ import {
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
+  MAX_INCARNATION,
   MAX_NODES,
   MAX_PREVIOUS_LISTS,
   type RingMember,
@@ -68,8 +69,6 @@ export const RingDatagramKind = {
   report: 28,
   dead: 29,
 } as const satisfies Readonly<Record<RingMessage["type"], number>>;
-
-export const MAX_INCARNATION = 0xffff_ffff;
 
 /** The maximum `waitMs`, which is the longest lease. */
 export const MAX_WAIT_MS = 3_600_000;

@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
 import { EPOCHS_SKIPPED_FOR_DEAD, ListLayer } from "../../../src/token_ring/protocol/list_layer.ts";
 import { MachineListTranslator } from "../../../src/token_ring/protocol/machine_list_translator.ts";
-import type { ListReport, RingMessage } from "../../../src/token_ring/protocol/messages.ts";
+import type {
+  ListQuery,
+  ListReport,
+  RingMessage,
+} from "../../../src/token_ring/protocol/messages.ts";
 import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import type { ListHistory } from "../../../src/token_ring/protocol/ring_options.ts";
 import { SimulatedStateFolder } from "../../../src/token_ring/simulator/simulated_state_folder.ts";
@@ -31,9 +35,16 @@ function node(history: Partial<ListHistory>, isQuarantined = false, votedEpoch =
   });
   const quorum = { suspend() {} } as never;
   const change = new ListLayer(context, new Acceptor(context, 0), quorum, 0);
+  /** Returns the ID of the query with which a waiting node answers a `hello`. */
+  const queryId = () => {
+    const saidCount = said.length;
+    change.admit(1, { type: "hello", incarnation: 5, next: null });
+    const [query] = said.splice(saidCount) as ListQuery[];
+    return query?.incarnation ?? INCARNATION;
+  };
   const report = (from: number, fields: Partial<ListReport> = {}) => {
     const defaults = {
-      toIncarnation: INCARNATION,
+      toIncarnation: queryId(),
       floor: 0,
       isEstablished: false,
       ids: [from],
@@ -41,7 +52,7 @@ function node(history: Partial<ListHistory>, isQuarantined = false, votedEpoch =
     };
     change.receiveReport(from, { type: "report", ...defaults, ...fields }, 1);
   };
-  return { change, said, report };
+  return { change, said, report, queryId };
 }
 
 Deno.test("a node waits for a majority of its previous list, and takes the highest floor", () => {
@@ -201,6 +212,33 @@ Deno.test("an answer that its sender's stop notice has overtaken doesn't revoke 
   change.receiveStopNotice(1, 100 * LEASE_MS);
   change.receiveOtherList(otherRing(1, [1], true), 100 * LEASE_MS + 50);
   change.advanceChange(103 * LEASE_MS);
+  assert.equal(change.waitReason, null);
+});
+
+Deno.test("a report from before a machine started another ring doesn't show that it has switched", () => {
+  const { change, report, queryId } = node({});
+  change.markEstablished(0);
+  const beforeFirstRing = queryId();
+  change.receiveOtherList(otherRing(1, [1], true), 0);
+  report(1, { toIncarnation: beforeFirstRing });
+  change.advanceChange(100 * LEASE_MS);
+  assert.notEqual(change.waitReason, null);
+
+  // The machine switches to this node's list, and then starts its ring again.
+  const beforeSecondRing = queryId();
+  report(1);
+  for (const hasQuorum of [false, true]) {
+    change.receiveOtherList(otherRing(1, [1], hasQuorum), 101 * LEASE_MS);
+  }
+  report(1, { toIncarnation: beforeSecondRing });
+  change.advanceChange(200 * LEASE_MS);
+  assert.notEqual(change.waitReason, null);
+
+  // An answer that is only repeated doesn't make the reports in transit obsolete.
+  const beforeRepetition = queryId();
+  change.receiveOtherList(otherRing(1, [1], true), 201 * LEASE_MS);
+  report(1, { toIncarnation: beforeRepetition });
+  change.advanceChange(300 * LEASE_MS);
   assert.equal(change.waitReason, null);
 });
 

@@ -6,11 +6,11 @@ import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
+  MAX_INCARNATION,
   MAX_NODES,
   type RingMessage,
 } from "../../../src/token_ring/protocol/messages.ts";
 import {
-  MAX_INCARNATION,
   MAX_WAIT_MS,
   RingDatagramCodec,
   type RingDecodeResult,
