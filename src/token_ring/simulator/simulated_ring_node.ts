@@ -98,6 +98,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   rivalFile: number | null = null;
   /** Since when the process has reported a quorum, in virtual time; Infinity if it has none. */
   hasQuorumSince: Millis = Infinity;
+  /** When a process here last received another ring's list, in virtual time, by that ring's lease. */
+  readonly otherListHeardAt = new Map<Millis, Millis>();
+  /** Whether a process here has learned of a token of the real ring. */
+  hasSeenToken = false;
   readonly users: SimulatedLockUser[] = [];
   readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
   /** When the node last stopped waiting for a ring that was gone, in virtual time. */
@@ -324,6 +328,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         const ids = translator.registerRemoteList(toLines([sender])[0]!, toLines(list));
         if (ageMs === null) return ids !== null && ring.onStopNotice(ids.sender, clock.now);
         if (ids !== null) {
+          this.otherListHeardAt.set(otherLeaseMs, world.time.nowMs);
           return ring.onOtherList({ ...ids, leaseMs: otherLeaseMs, hasQuorum }, clock.now);
         }
         if (this.#leaseAdoption?.tryAdopt(otherLeaseMs, hasQuorum, leaseMs)) {
@@ -377,6 +382,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.wake();
     this.crash(0);
     this.folder.erase();
+    this.hasSeenToken = false;
     this.#setup = null;
     this.#supportsUntilMs = -Infinity;
     this.rivalFile = null;
@@ -631,7 +637,9 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           for (const user of this.users) user.onTokenArrived();
           world.onTrigger("arrival", self, this.#lastSender);
         }),
-      viewChanged: () => {}, // Checked at the end of the run.
+      viewChanged: () => {
+        if (!this.isRival) this.hasSeenToken = true;
+      },
       quorumChanged: (hasQuorum) => {
         this.hasQuorumSince = hasQuorum && this.isRunning ? world.time.nowMs : Infinity;
       },

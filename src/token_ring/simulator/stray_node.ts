@@ -76,15 +76,10 @@ export class StrayNode {
   start(file: number, emptyFile: number, injector: RingFaultInjector): void {
     const { time, options } = this.#world;
     const node = this.#node;
-    const alreadyWaiting = this.#members.filter((member) => this.#believesStopped(member));
     node.nextLeaseMs = this.#leaseMs;
     node.startAsRival(file);
     time.at(this.#silentAt, () => {
-      // These only wait for the machine's previous stray node, and have never heard of this one.
-      const unaware = alreadyWaiting.filter((member) => this.#believesStopped(member));
-      const yielding = this.#members.filter((member) =>
-        this.#mustKeepWaiting(member) && !unaware.includes(member)
-      );
+      const yielding = this.#members.filter((member) => this.#mustKeepWaiting(member));
       time.at(this.#exitAt + safeLeaseMs(this.#leaseMs), () => this.#checkStillYielding(yielding));
       if (this.#ending !== "partition") return;
       injector.cutFor(injector.linksToAndFrom(node.self), this.#exitAt - this.#silentAt);
@@ -106,19 +101,14 @@ export class StrayNode {
     });
   }
 
-  #believesStopped({ storedRivals }: SimulatedRingNode): boolean {
-    return storedRivals.some(({ stopped }) => stopped?.some((line) => this.#isOwnLine(line)));
-  }
-
-  #isOwnLine(line: string): boolean {
-    return lineName(line) === toRingMachine(this.#node.self).name;
-  }
-
   /** A node that has never seen a token may join a majority that hasn't noticed the stray one. */
   #mustKeepWaiting(node: SimulatedRingNode): boolean {
+    // A node that is cut off may only be waiting for an earlier stray node, with a shorter lease.
+    if ((node.otherListHeardAt.get(this.#leaseMs) ?? -Infinity) < this.#startAt) return false;
+    const isStrayNode = (line: string) => lineName(line) === toRingMachine(this.#node.self).name;
     const unaware = this.#members.filter(({ waitsForOtherRing }) => !waitsForOtherRing);
     const mayJoinOthers = unaware.length >= majoritySize(this.#members.length + 1);
-    return node.storedRivals.some(({ sender, isYielding }) => isYielding && this.#isOwnLine(sender)) ||
+    return node.storedRivals.some(({ sender, isYielding }) => isYielding && isStrayNode(sender)) ||
       (node.waitsForOtherRing && !mayJoinOthers && this.#wasUndisturbed(node));
   }
 
