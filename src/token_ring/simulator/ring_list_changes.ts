@@ -273,8 +273,13 @@ export class RingListChanges {
 
   #keepsEnoughMachines(machines: readonly ProcessId[]): boolean {
     const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
-    if (this.#world.options.startQuorum === "all") return newMachines.length < machines.length;
-    return newMachines.length < majoritySize(machines.length);
+    if (this.#world.options.startQuorum !== "all") {
+      return newMachines.length < majoritySize(machines.length);
+    }
+    // New machines can go from list to list among themselves, without ever meeting the ring.
+    const informed = this.#nodes.filter(({ hasSeenToken }) => hasSeenToken);
+    const keepsRing = informed.length === 0 || informed.some(({ self }) => machines.includes(self));
+    return keepsRing && newMachines.length < machines.length;
   }
 
   #drawMachines(): ProcessId[] {
