@@ -560,6 +560,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#persist(() => this.#voteFile.storeList(floor, isComplete));
   }
 
+  storeReported(): void {
+    this.#persist(() => this.#voteFile.storeReported());
+  }
+
   storeRivals(rivals: readonly Rival[]): void {
     this.#persist(() => this.#voteFile.storeRivals(this.#translator.toStoredRivals(rivals)));
   }

@@ -56,6 +56,7 @@ export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileCon
     previous: array(array(checkMachineLine, MAX_NODES), MAX_PREVIOUS_LISTS),
     previousLeaseMs: optional(number(0, MAX_LEASE_MS)),
     rivals: optional(array(checkRival, MAX_PREVIOUS_LISTS)),
+    reportedIn: optional(oneOf(["current", "other"])),
     floor: integer(0, MAX_EPOCH),
     isUsed: boolean,
     own: array(checkMachineLine, MAX_PREVIOUS_LISTS),

@@ -101,11 +101,15 @@ export class DurableState {
 
   /**
    * Records that the current list is in use. If `isComplete` (the list change has completed), also
-   * drops the previous lists and the rivals.
+   * drops the previous lists, the rivals and `reportedIn`.
    */
   storeList(floor: number, isComplete: boolean): void {
-    const dropped = isComplete && { previous: [], rivals: undefined };
+    const dropped = isComplete && { previous: [], rivals: undefined, reportedIn: undefined };
     this.#storeLists({ ...this.lists, ...dropped, floor, isUsed: true });
+  }
+
+  storeReported(): void {
+    this.#storeLists({ ...this.lists, reportedIn: this.lists.reportedIn ?? "current" });
   }
 
   storeRivals(rivals: readonly Rival<string>[]): void {

@@ -10,6 +10,10 @@
  * At least one node of that majority has voted in the previous list's last epoch, so the highest
  * epoch floor in the reports keeps fencing numbers increasing.
  *
+ * A late node may also join a majority that has established its list. But not if it has reported in
+ * an unfinished change to another list: that majority may be older than the change, which still
+ * counts on the node to stay away.
+ *
  * A machine that is new to the ring has no stored state, so the new machines must not be a majority
  * of the list. If they are, they still wait once they learn of the change or of the previous list,
  * but only `start_quorum.ts` stops them if they learn of neither.
@@ -39,6 +43,7 @@ import {
   MAX_EPOCH,
   MAX_INCARNATION,
   MAX_PREVIOUS_LISTS,
+  type ReportedIn,
   type RingMessage,
   type Vote,
 } from "./messages.ts";
@@ -148,6 +153,7 @@ export class ListLayer {
    * change, or its previous process has voted.
    */
   #isEstablished: boolean;
+  #reportedIn: ReportedIn | undefined;
   /** The nodes that are changing lists. Only tracked until the list is established. */
   readonly #changingNodes = new Set<ProcessId>();
   readonly #otherRings = new OtherRings();
@@ -157,7 +163,7 @@ export class ListLayer {
   #nextQueryAt: Millis;
   /**
    * The `incarnation` in queries, which reports echo. It changes when a machine turns out to be in
-   * another ring, whose start a reply to an earlier query may predate.
+   * another ring, because a reply to an earlier query may be older than that ring.
    */
   #queryId: number;
   /** When the wait is reported as a loss of quorum; null once its end has been handled. */
@@ -172,6 +178,7 @@ export class ListLayer {
     this.#quorum = quorum;
     this.startQuorum = new StartQuorum(context, quorum, now);
     this.#history = history;
+    this.#reportedIn = history.reportedIn;
     this.#state = { previous, floor: epochFloor, isUsed };
     this.#quarantineEndsAt = isQuarantined ? now + leaseMs : now;
     this.#previousLeaseMs = history.previousLeaseMs ?? leaseMs;
@@ -252,6 +259,8 @@ export class ListLayer {
     this.#waitReason = null;
     this.markUsed();
     if (this.#otherRings.rings.length > 0) this.#context.outbox.storeRivals?.([]);
+    if (this.#reportedIn !== undefined) this.#context.outbox.storeList(this.#state.floor, true);
+    this.#reportedIn = undefined;
   }
 
   /**
@@ -262,6 +271,14 @@ export class ListLayer {
     if (this.#state.isUsed) return;
     this.#state = { ...this.#state, isUsed: true };
     this.#context.outbox.storeList(this.#state.floor, false);
+  }
+
+  /** Durably records that a changing node is about to depend on this node's report. */
+  #markReported(): void {
+    this.markUsed();
+    if (this.#isEstablished || this.#reportedIn !== undefined) return;
+    this.#reportedIn = "current";
+    this.#context.outbox.storeReported?.();
   }
 
   /** Returns whether the node may handle this message. While it waits, it ignores most of them. */
@@ -321,7 +338,7 @@ export class ListLayer {
   receiveQuery(from: ProcessId, { incarnation, isChanging }: ListQuery, now: Millis): void {
     if (isChanging && !this.#isEstablished && !this.#isYielding) this.#changingNodes.add(from);
     if (now >= this.#quarantineEndsAt) {
-      if (isChanging) this.markUsed();
+      if (isChanging) this.#markReported();
       const { floor: epochFloor } = this.#state;
       const { ids } = this.#history;
       // Nodes that know of no rival must not rely on this report to start the list.
@@ -370,7 +387,7 @@ export class ListLayer {
       this.#isYielding = true;
       this.#isEstablished = false;
     }
-    if (this.#otherRings.showsNewRing(other)) this.#queryId = (this.#queryId % MAX_INCARNATION) + 1;
+    if (this.#otherRings.isUnexpected(other)) this.#queryId = (this.#queryId % MAX_INCARNATION) + 1;
     this.#otherRings.record(other, now);
     this.#updateWait(now);
     if (this.#waitReason !== null) this.#storeRivals();
@@ -454,7 +471,7 @@ export class ListLayer {
     const isCompleted = this.#countEstablishedReports() >= majoritySize(this.#context.size);
     this.#waitReason = isCompleted && !this.#isYielding ? null : this.#advanceRivalWait(now);
     if (this.#waitReason !== null) return;
-    if (isCompleted && this.#hasLeftEstablishedList) {
+    if (isCompleted && this.#reportedIn !== "other") {
       RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#completeChange(0, now);
     }
@@ -475,16 +492,6 @@ export class ListLayer {
       return this.#completeChange(EPOCHS_SKIPPED_FOR_DEAD, now);
     }
     this.#waitReason = this.#computePreviousListWait([...ownIds, ...deadIds]);
-  }
-
-  /**
-   * Whether this process has come straight from a list in which the node took part. Otherwise the
-   * node may have reported to a change that is still under way, and that counts on it to stay away
-   * from the current list. The current list's majority may then predate that change.
-   */
-  get #hasLeftEstablishedList(): boolean {
-    const { previous, isUsed } = this.#history;
-    return previous.length === 1 && !isUsed && this.#context.vote.epoch > 0;
   }
 
   /**
@@ -522,6 +529,7 @@ export class ListLayer {
     this.#retire([...this.#state.previous, ...this.#otherRings.lists], now);
     this.#state = { previous: [], floor: epochFloor, isUsed: true };
     this.#isEstablished = true;
+    this.#reportedIn = undefined;
     this.#isYielding = false;
     this.#waitReason = null;
     this.#context.outbox.storeList(epochFloor, true);

@@ -53,6 +53,7 @@ export class MachineListTranslator {
       deadIds: deadLines.map(computeMachineId),
       replacements: replacementIds,
       previousLeaseMs: this.#lists.previousLeaseMs,
+      reportedIn: this.#lists.reportedIn,
       rivals: this.#lists.rivals?.map((rival) => mapMachines(rival, computeMachineId)),
     };
   }
@@ -168,8 +169,9 @@ export class MachineListTranslator {
     return `${wait} and their old state. ${checks}. The previous file has ${
       formatLines(removed)
     }. ` +
-      "If those machines were deleted or recreated, or have stopped for good, and aren't just " +
-      `unreachable, restart this node, this time only, with --dead ${[...names].join(",")}`;
+      "If those lines were a mistake, or if those machines were deleted or recreated, or have " +
+      "stopped for good, and aren't just unreachable, restart this node, this time only, with " +
+      `--dead ${[...names].join(",")}`;
   }
 
   #linesOf(ids: readonly MachineId[]): string[] {

@@ -201,6 +201,12 @@ export interface ListReport {
   readonly previous: readonly MachineList[];
 }
 
+/**
+ * The list in which a node has reported to a changing node, since it last took part in a ring:
+ * only its `current` list, or some `other` one.
+ */
+export type ReportedIn = "current" | "other";
+
 /** A ring that a node waits for. It is stored across restarts. */
 export interface Rival<Machine = MachineId> {
   readonly sender: Machine;

@@ -74,7 +74,7 @@ export class OtherRings {
   }
 
   /** Returns whether an answer revokes its sender's stop, or is the first to show its quorum. */
-  showsNewRing({ sender, hasQuorum }: OtherRing): boolean {
+  isUnexpected({ sender, hasQuorum }: OtherRing): boolean {
     return this.#stoppedAt.has(sender) || (hasQuorum && !this.#answers.get(sender)?.ring.hasQuorum);
   }
 

@@ -36,6 +36,8 @@ export interface TokenRingOutbox {
    * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
    */
   storeList(floor: number, isComplete: boolean): void;
+  /** Stores durably that the node reports to a changing node, until a change is complete. */
+  storeReported?(): void;
   /** Stores durably which rings the node waits for, until a change is complete. */
   storeRivals?(rivals: readonly Rival[]): void;
   /** The ring's first token was created with this node's vote, although these machines were silent. */

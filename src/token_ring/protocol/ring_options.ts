@@ -11,7 +11,7 @@ import {
   type MachineId,
   PRE_VOTE_EPOCH,
   type RingView,
-  type Rival,
+  type ReportedIn, Rival,
   type Vote,
 } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
@@ -30,6 +30,7 @@ export interface ListHistory extends ListState {
    */
   readonly replacements?: ReadonlyMap<MachineId, MachineId>;
   readonly rivals?: readonly Rival[] | undefined;
+  readonly reportedIn?: ReportedIn | undefined;
 }
 
 /** `leaseMs` and `idleHoldMs` must be the same on all nodes. */

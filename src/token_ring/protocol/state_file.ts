@@ -4,7 +4,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Rival } from "./messages.ts";
+import type { ReportedIn, Rival } from "./messages.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
 /** The value of `format`, the file's first field. */
@@ -63,6 +63,7 @@ export interface StoredLists {
   /** The longest lease of the previous lists, if it is longer than the node's own. */
   readonly previousLeaseMs?: Millis | undefined;
   readonly rivals?: readonly Rival<string>[] | undefined;
+  readonly reportedIn?: ReportedIn | undefined;
   readonly floor: number;
   readonly isUsed: boolean;
   /** The node's own lines in the current list and in earlier lists, newest first. */

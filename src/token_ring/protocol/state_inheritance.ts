@@ -167,7 +167,7 @@ export function listsAfterSwitch(
   const isNewList = (other: readonly string[]) => other.join("\n") === list.join("\n");
   const reported = computeStateAfterListChange({ ...lists, vote: file }, lists.current, isNewList);
   const previous = [...lists.previous.filter((other) => !isNewList(other)), list];
-  return { reported, stored: { ...lists, previous } };
+  return { reported, stored: { ...lists, previous, reportedIn: "other" } };
 }
 
 function unknownListWarning(node: string): string {
@@ -214,7 +214,12 @@ function listsAfterChange(file: VoteFileContents, owner: StateOwner): StoredList
   if (machines === owner.ring) return lists;
   const isNewList = (list: readonly string[]) => list.join("\n") === initial.current.join("\n");
   const state = computeStateAfterListChange({ ...lists, vote: file }, lists.current, isNewList);
-  return { ...lists, ...state, earlier: [machines ?? file.ring, ...lists.earlier] };
+  return {
+    ...lists,
+    ...state,
+    reportedIn: lists.reportedIn && "other",
+    earlier: [machines ?? file.ring, ...lists.earlier],
+  };
 }
 
 /** Returns `base` with the history of `addition` added. */
@@ -224,9 +229,11 @@ function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
   const allRivals = base.rivals ?? addition.rivals;
   const joined = allRivals?.filter(({ list }) => list.join("\n") === base.current.join("\n")) ?? [];
   const rivals = allRivals?.filter((rival) => !joined.includes(rival));
+  const reportedIn = base.reportedIn === "other" ? "other" : addition.reportedIn ?? base.reportedIn;
   return {
     current: base.current,
     ...(rivals && { rivals }),
+    ...(reportedIn && { reportedIn }),
     previous: [...new Map(previous.map((list) => [list.join("\n"), list])).values()],
     floor: Math.max(base.floor, addition.floor),
     isUsed: base.isUsed || addition.isUsed || joined.some(hadQuorum),

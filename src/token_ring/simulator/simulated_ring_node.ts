@@ -616,6 +616,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           const codec = this.#listExchange!.codecFor(this.machines.indexOf(self));
           world.transmit(self, Number(address.host), codec.encode(query), null);
         }),
+      storeReported: () => step(() => this.#setup!.state.storeReported()),
       storeRivals: (rivals) =>
         step(() => this.#setup!.state.storeRivals(this.#setup!.translator.toStoredRivals(rivals))),
       otherRingGone: () => {

@@ -19,17 +19,21 @@ const THREE = [0, 1, 2];
 const otherRing = (sender, list, hasQuorum) => ({ sender, list, leaseMs: LEASE_MS, hasQuorum });
 
 /** Node 0 of five. Each machine's ID is its number. */
-function node(history: Partial<ListHistory>, isQuarantined = false, votedEpoch = 0) {
+function node(
+  history: Partial<ListHistory>,
+  isQuarantined = false,
+  disk: Partial<TokenRingOutbox> = {},
+) {
   const said: (RingMessage | [floor: number, isComplete: boolean])[] = [];
   const outbox: Partial<TokenRingOutbox> = {
     send: (_to, message) => void said.push(message),
     storeList: (floor, isComplete) => void said.push([floor, isComplete]),
+    ...disk,
   };
   const context = ringContext(LEASE_MS, {
     size: 5,
     incarnation: INCARNATION,
     isQuarantined,
-    vote: { epoch: votedEpoch, candidate: 0 },
     history: { ids: [0], previous: [], floor: 0, isUsed: false, deadIds: [], ...history },
     outbox: outbox as TokenRingOutbox,
   });
@@ -81,48 +85,67 @@ Deno.test("a node counts only once its own previous lists have majorities", () =
 });
 
 Deno.test("a late node joins a ring that a majority runs, but doesn't trust fewer", () => {
-  const { change, report } = node({ previous: [[0, 8, 9]] }, false, 1);
+  const { change, report } = node({ previous: [[0, 8, 9]] });
   for (const other of [1, 2]) report(other, { isEstablished: true, floor: 6 });
   assert.notEqual(change.waitReason, null);
   report(3, { isEstablished: true });
   assert.deepEqual([change.waitReason, change.epochFloor], [null, 6]);
 });
 
-Deno.test("a node that leaves an unfinished change waits for it, even if a majority runs its list", () => {
-  const running = ["a h:1", "b h:2", "c h:3", "d h:4", "e h:5"];
-  const unfinished = ["a h:1", "b h:2", "c h:3", "f h:6", "g h:7"];
-  const pasts = {
-    "it has come back": [running, unfinished],
-    "it has skipped the running list": [["a h:1", "d h:4", "e h:5"], unfinished],
-    "it was a new machine": [unfinished],
+const RUNNING = ["a h:1", "b h:2", "c h:3", "d h:4", "e h:5"];
+const REPLACED = ["a h:1", "b h:2", "c h:3", "f h:6", "g h:7"];
+const ANCIENT = ["a h:1", "x h:8", "y h:9"];
+
+/** Starts a process of machine a, which stores its state in `folder`. */
+function startProcess(folder: SimulatedStateFolder, lines: string[]) {
+  const ids = { ring: lines.join(), list: lines.join(), leaseMs: LEASE_MS };
+  const state = folder.open({ ...ids, lines, boundAddress: "h:1", node: "a", self: 0 });
+  const historyOf = (own: readonly string[]) =>
+    new MachineListTranslator([], { ...state.lists, own }).initialHistory([]);
+  const { change, report } = node(historyOf(state.lists.own), false, {
+    storeList: (floor, isComplete) => state.storeList(floor, isComplete),
+    storeReported: () => state.storeReported(),
+  });
+  return {
+    change,
+    answerChangingNode: () =>
+      change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0),
+    hearEstablished(...nodes: number[]) {
+      for (const from of nodes) {
+        report(from, { isEstablished: true, ids: historyOf([lines[from]!]).ids });
+      }
+    },
   };
-  for (const [past, files] of Object.entries(pasts)) {
+}
+
+Deno.test("a node that leaves an unfinished change waits for it, even if a majority runs its list", () => {
+  for (const firstFile of [RUNNING, ["a h:1", "d h:4", "e h:5"], null]) {
     const folder = new SimulatedStateFolder(() => 0);
-    const open = (lines: string[]) => {
-      const ids = { ring: lines.join(), list: lines.join(), leaseMs: LEASE_MS };
-      return folder.open({ ...ids, lines, boundAddress: "h:1", node: "a", self: 0 });
-    };
-    for (const lines of files) {
-      const state = open(lines);
-      if (lines !== unfinished) state.store({ epoch: 1, candidate: 0 });
-      state.storeList(state.lists.floor, false);
-    }
+    if (firstFile !== null) startProcess(folder, firstFile).change.markEstablished(0);
+    startProcess(folder, REPLACED).answerChangingNode();
+    startProcess(folder, RUNNING).answerChangingNode(); // A further restart changes nothing.
     // Node b still has a's report. Once c has reported too, b, f and g can grant the lock, so a must
     // not make a majority with d and e.
-    const { lists, vote } = open(running);
-    const history = new MachineListTranslator([], lists).initialHistory([]);
-    const { change, report } = node(history, false, vote.epoch);
-    const idOf = (line: string) => {
-      const own = { ...lists, own: [line] };
-      return new MachineListTranslator([], own).initialHistory([]).ids;
-    };
-    for (const other of [2, 3, 4]) {
-      report(other, { isEstablished: true, ids: idOf(running[other]!) });
-    }
-    assert.equal(change.waitReason?.reason, "previous-list", past);
-    report(1, { ids: idOf(running[1]!) });
-    assert.equal(change.waitReason, null, past);
+    const { change, hearEstablished } = startProcess(folder, RUNNING);
+    hearEstablished(2, 3, 4);
+    assert.equal(change.waitReason?.reason, "previous-list", `${firstFile}`);
+    hearEstablished(1);
+    assert.equal(change.waitReason, null, `${firstFile}`);
   }
+});
+
+Deno.test("a late node joins a running majority if no unfinished change counts on it", () => {
+  const folder = new SimulatedStateFolder(() => 0);
+  // It has joined its first ring during a change, and has never voted.
+  const first = startProcess(folder, ANCIENT);
+  first.answerChangingNode();
+  first.change.markEstablished(0);
+  first.answerChangingNode();
+  startProcess(folder, REPLACED); // No other node has this file.
+  startProcess(folder, RUNNING).answerChangingNode();
+  const { change, hearEstablished } = startProcess(folder, RUNNING);
+  hearEstablished(2, 3, 4);
+  assert.equal(change.waitReason, null);
 });
 
 Deno.test("a node neither reports nor continues while an earlier process's support may last", () => {
