@@ -169,7 +169,7 @@ export class MachineListTranslator {
     return `${wait} and their old state. ${checks}. The previous file has ${
       formatLines(removed)
     }. ` +
-      "If those lines were a mistake, or if those machines were deleted or recreated, or have " +
+      "If those lines were wrong, or if those machines were deleted or recreated, or have " +
       "stopped for good, and aren't just unreachable, restart this node, this time only, with " +
       `--dead ${[...names].join(",")}`;
   }
