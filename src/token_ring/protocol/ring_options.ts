@@ -10,8 +10,9 @@ import {
   type ListState,
   type MachineId,
   PRE_VOTE_EPOCH,
+  type ReportedIn,
   type RingView,
-  type ReportedIn, Rival,
+  Rival,
   type Vote,
 } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
