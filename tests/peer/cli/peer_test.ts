@@ -6,6 +6,7 @@ import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { DatagramTap } from "../../compare/cli/datagram_tap.ts";
 import { addressOf, Group, plain } from "../../compare/cli/group.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 
@@ -113,10 +114,10 @@ ioTest("port 0 in --advertise stands for the port of --listen", async () => {
 });
 
 ioTest("a port of --listen is the control port's number too", async () => {
-  await using group = await Group.start(...plain(1));
+  // The UDP port with this number must be free too.
+  const port = String(freePort());
+  await using group = await Group.start(["--control-port", port]);
   const { control } = await group.peers[0]!.event("listening");
-  // Nobody has taken the UDP port of that number, or else the next peer says so.
-  const port = String(control).split(":")[1];
   assertRefused(
     await peer(group.address, "--listen", String(control)),
     1,
