@@ -15,7 +15,7 @@ import {
 import { refuseOverlap } from "./overlapping_bind.ts";
 import { isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-import { airPlayHint, listenError } from "./tcp_errors.ts";
+import { airPlayHint, ListenError } from "./tcp_errors.ts";
 
 /** What the user has said about a process's address. */
 export interface AddressSettings {
@@ -83,11 +83,11 @@ export async function bind<Socket>(
     try {
       return await listen(hostname, i === ips.length);
     } catch (error) {
-      if (!(error instanceof Deno.errors.AddrNotAvailable)) throw listenError(error, address);
+      if (!(error instanceof Deno.errors.AddrNotAvailable)) throw new ListenError(error, address);
       firstError ??= error;
     }
   }
-  throw listenError(firstError, address);
+  throw new ListenError(firstError, address);
 }
 
 /** Like {@linkcode bind}, for a TCP server. */

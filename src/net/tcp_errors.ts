@@ -7,13 +7,30 @@ import {
   isPrivate,
   wildcardHostFor,
 } from "../base/address.ts";
+import { portHolderHint } from "../os/resource_holder.ts";
 import { RejectedError } from "./authenticator.ts";
 import { isBound } from "./overlapping_bind.ts";
 import { isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 
-/** Wraps a failure to listen on `address`. The original error is the cause. */
-export function listenError(error: unknown, address: Address): Error {
-  return new Error(describeListenError(error, address), { cause: error });
+/** A failure to listen on an address. The original error is the cause. */
+export class ListenError extends Error {
+  readonly port: number;
+
+  constructor(cause: unknown, address: Address) {
+    super(describeListenError(cause, address), { cause });
+    this.port = address.port;
+  }
+}
+
+/**
+ * Returns how to end the process that holds the port, if the error or one of its causes is about a
+ * port in use; otherwise "". The search takes too long to be part of every failed bind.
+ */
+export async function portInUseHint(error: unknown): Promise<string> {
+  if (!(error instanceof Error)) return "";
+  return error instanceof ListenError && error.cause instanceof Deno.errors.AddrInUse
+    ? await portHolderHint(error.port)
+    : await portInUseHint(error.cause);
 }
 
 function describeListenError(error: unknown, address: Address): string {

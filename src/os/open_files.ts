@@ -54,8 +54,23 @@ export function isRunnable(pid: number): boolean {
 
 /** Whether one of this user's processes has a file open. The path must have no symbolic links. */
 export function isFileOpen(path: string): boolean {
-  return readdirSync("/proc").filter((name) => /^\d+$/.test(name))
-    .some((pid) => listOpenFiles(Number(pid)).includes(path));
+  return findFileHolders(path).length > 0;
+}
+
+/** Returns this user's processes that have a file open. The path must have no symbolic links. */
+export function findFileHolders(path: string): number[] {
+  const pids = tryToRead(() => readdirSync("/proc"))?.map(Number).filter((pid) => pid > 0) ?? [];
+  return pids.filter((pid) => listOpenFiles(pid).includes(path));
+}
+
+/**
+ * Returns the processes with a UDP socket or a TCP listener on a port; none if some of those
+ * sockets belong to another user.
+ */
+export function findPortHolders(port: number): number[] {
+  const sockets = listBoundSockets(Deno.pid).filter((socket) => socket.port === port);
+  const holders = sockets.map(({ inode }) => findFileHolders(`socket:[${inode}]`));
+  return holders.some(({ length }) => length === 0) ? [] : [...new Set(holders.flat())];
 }
 
 function listOpenFiles(pid: number): string[] {

@@ -191,6 +191,11 @@ export function processTitle(pid: number): Promise<string> {
   return readProcessText(pid, "cmdline", "args");
 }
 
+/** Whether a process is stopped by a signal, as after Ctrl-Z. */
+export async function isSuspended(pid: number): Promise<boolean> {
+  return /^T|\) T [^)]*$/.test(await readProcessText(pid, "stat", "stat"));
+}
+
 async function readProcessText(pid: number, procFile: string, psField: string): Promise<string> {
   if (Deno.build.os === "linux") {
     const text = await Deno.readTextFile(`/proc/${pid}/${procFile}`).catch(() => "");

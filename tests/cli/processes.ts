@@ -330,3 +330,9 @@ function parseEvent(line: string): PrintedEvent | null {
     return null; // Human-readable text, if the process was started without --json.
   }
 }
+
+/** Matches a command's error about a port in use, with the hint that follows it. */
+export function portInUse(prefix: string, port: number | string, suffix = ""): RegExp {
+  const start = RegExp.escape(`${prefix}: Port ${port} on 127.0.0.1 is already in use${suffix}`);
+  return new RegExp(`^${start}\\. (This process has it|.*, run: )`);
+}

@@ -47,7 +47,7 @@ export async function runToExit(table: CommandTable, args: readonly string[]): P
     hasFailed = true;
     const terminalOptions = { command: "mpcomm", logFormat: findLogFormat(args) };
     try {
-      const code = reportError(error, terminalOptions);
+      const code = await reportError(error, terminalOptions);
       Deno.exit(await drainOutput(code, DRAIN_TIMEOUT_MS, terminalOptions));
     } catch {
       // Reporting the error failed too. Rethrowing would not help, because `exitWithError` ignores
@@ -107,7 +107,7 @@ export async function runProgram(
     return await drainOutput(code, code > 128 ? DRAIN_TIMEOUT_MS : Infinity, terminalOptions);
   } catch (error) {
     return await drainOutput(
-      reportError(error, terminalOptions),
+      await reportError(error, terminalOptions),
       DRAIN_TIMEOUT_MS,
       terminalOptions,
     );
@@ -136,10 +136,12 @@ async function drainOutput(
  *
  * @returns The exit code: 2 for a {@linkcode UsageError}, 1 for any other error.
  */
-function reportError(error: unknown, terminalOptions: TerminalOptions): number {
+async function reportError(error: unknown, terminalOptions: TerminalOptions): Promise<number> {
   // In JSON mode, `print` writes to stderr, which is where the stack trace should go.
   const terminal = new Terminal({ ...terminalOptions, json: true, color: !Deno.noColor });
-  terminal.error(error instanceof Error ? error.message || error.name : String(error));
+  const message = error instanceof Error ? error.message || error.name : String(error);
+  const { portInUseHint } = await import("../../net/tcp_errors.ts"); // Kept out of the start-up.
+  terminal.error(message + await portInUseHint(error));
   if (isDebugEnabled() && error instanceof Error) terminal.print(error.stack ?? "");
   return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILURE;
 }

@@ -129,8 +129,8 @@ async function startManager(
       .then(() => true, () => false);
     if (!isManager) throw error;
     throw new Error(
-      `Port ${port} on ${host} is already in use by another group manager: use that one, or stop ` +
-        "it with Ctrl-C in its terminal",
+      `Port ${port} on ${host} is already in use by another group manager, which you can use`,
+      { cause: error },
     );
   }
 }

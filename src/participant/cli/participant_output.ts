@@ -4,6 +4,7 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { printableAscii } from "../../os/line_buffer.ts";
+import { fileHolderHint } from "../../os/resource_holder.ts";
 import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
 import { describeLoss, type LossMarker } from "../host/log_markers.ts";
@@ -51,17 +52,19 @@ export class ParticipantOutput extends SessionOutput {
   #senderLabel = "";
 
   /** Prints the initial state and, with `showsHint`, what to type first. */
-  reportReady(
+  async reportReady(
     { state, lastSeq, queued, logLockError: lockError }: Pick<
       ParticipantHost,
       "state" | "lastSeq" | "queued" | "logLockError"
     >,
     logPath: string,
     showsHint: boolean,
-  ): void {
+  ): Promise<void> {
     this.event({ event: "ready", id: this.self, state, logged: lastSeq, queued });
     this.#logPath = logPath;
-    if (lockError !== null) return this.terminal.error(`--log: ${lockError}`);
+    if (lockError !== null) {
+      return this.terminal.error(`--log: ${lockError}${await fileHolderHint(logPath)}`);
+    }
     if (state === "offline") {
       const summary = `${this.self} has ${describeLogged(lastSeq)} in ${logPath}`;
       const hint = showsHint ? "; type `reconnect PORT` or `join`" : "";
@@ -130,7 +133,8 @@ export class ParticipantOutput extends SessionOutput {
       case "gap":
         return this.#reportGap(event.gap);
       case "warning":
-        this.warn(event.reason);
+        if (!event.isHarmless) return this.warn(event.reason);
+        this.event({ event: "warning", reason: event.reason });
     }
   }
 

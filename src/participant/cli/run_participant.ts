@@ -49,7 +49,7 @@ export async function runParticipant(
   for (const { path, bytes } of host.repairs) {
     terminal.warn(`${path}: removed an incomplete last line of ${bytes} bytes`);
   }
-  output.reportReady(host, config.log, options.exec === undefined);
+  await output.reportReady(host, config.log, options.exec === undefined);
   serve(terminal, authenticator, PARTICIPANT_METRICS, () => host);
   const inputEnded = Promise.withResolvers<void>();
   let exitCode = 0;

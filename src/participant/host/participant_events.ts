@@ -29,7 +29,8 @@ export type ParticipantEvent =
     readonly state: ParticipantState;
     readonly why: LinkCloseReason | null;
   }
-  | { readonly type: "warning"; readonly reason: string };
+  /** A harmless warning leaves the user nothing to do, and appears only in JSON. */
+  | { readonly type: "warning"; readonly reason: string; readonly isHarmless?: boolean };
 
 /** The outcome of `msend`. If the message was queued, `waiting` is the queue's length. */
 export type MsendOutcome = CommandOutcome | { readonly ok: true; readonly waiting: number };

@@ -9,6 +9,7 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { portInUseHint } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { NoLeaderError } from "../../persistent/host/coordinator_errors.ts";
@@ -351,7 +352,7 @@ export class ParticipantHost {
       try {
         address = await this.#route.open(sessionOptions.port);
       } catch (error) {
-        return { ok: false, reason: (error as Error).message };
+        return { ok: false, reason: (error as Error).message + await portInUseHint(error) };
       }
       const inDoubt = requestInDoubt(this.#queue);
       return await execute({ type, address, takeOver, inDoubt });

@@ -99,7 +99,7 @@ async function addOwnerToError(
   const serverDescription = await identifyServer(address, authenticator);
   return serverDescription === null
     ? error
-    : new Error(`${error.message} by ${serverDescription}`, { cause: error.cause });
+    : new Error(`${error.message} by ${serverDescription}`, { cause: error });
 }
 
 /** Requests the handover, and waits until the address is free. */

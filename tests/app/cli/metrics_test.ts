@@ -166,9 +166,9 @@ ioTest("a gossip node shows the others, and their rumors", async () => {
 ioTest("a port conflict is reported before anything else happens", async () => {
   await using taken = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const { address } = await taken.event("listening");
-  const line = `Port ${String(address).split(":")[1]} on 127.0.0.1 is already in use`;
+  const line = portInUse("mpcomm manager", String(address).split(":")[1]);
   const args = ["manager", "--listen", "127.0.0.1:0", "--metrics", String(address)];
-  await refuses(args, `mpcomm manager: ${line}`, 1);
+  await refuses(args, line, 1);
 });
 
 ioTest("only long-running commands have metrics", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
-import { assertRefused, type PrintedEvent, type Program } from "../../cli/processes.ts";
+import { assertRefused, portInUse, type PrintedEvent, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -325,7 +325,7 @@ ioTest("invalid options are reported in one line", async () => {
   const taken = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });
   const ending = await runHere(["chat", ...alice]);
   taken.close();
-  assertRefused(ending, 1, `mpcomm chat: Port ${port} on 127.0.0.1 is already in use`);
+  assertRefused(ending, 1, portInUse("mpcomm chat", port));
 });
 
 ioTest("a killed member is detected immediately, rejoins, and sees the last lines", async () => {

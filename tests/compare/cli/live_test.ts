@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
-import { assertClean, assertRefused, RunningProcess, runsOf } from "../../cli/processes.ts";
+import {
+  assertClean,
+  assertRefused,
+  portInUse,
+  RunningProcess,
+  runsOf,
+} from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
@@ -140,7 +146,7 @@ ioTest("an address that can't be had, or that has no page, is refused", async ()
     "--live-listen",
     `127.0.0.1:${port}`,
   ]);
-  assertRefused(taken, 1, `mpcomm compare: Port ${port} on 127.0.0.1 is already in use`);
+  assertRefused(taken, 1, portInUse("mpcomm compare", port));
   listener.close();
   for (const command of [["lab"], ["compare", "--manager", "127.0.0.1:1"]]) {
     const without = await runHere([...command, "--live-listen", "127.0.0.1:0"]);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
 import { ask } from "../../cli/nodes.ts";
-import { assertRefused, type Program } from "../../cli/processes.ts";
+import { assertRefused, portInUse, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -245,7 +245,7 @@ ioTest("a node reports that its port is taken", async () => {
   const a = network.start("a");
   await a.event("listening");
   const port = network.addresses[0]!.split(":")[1];
-  const line = new RegExp(`^mpcomm gossip: Port ${port} on 127.0.0.1 is already in use$`, "m");
+  const line = portInUse("mpcomm gossip", port);
   assertRefused(await runHere(network.words("a")), 1, line);
 });
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import {
   assertClean,
   assertRefused,
+  portInUse,
   RunningProcess,
   runsOf,
   runToEnd,
@@ -414,7 +415,7 @@ test(
     assertRefused(
       await runHere([...on, "--live", "--live-listen", `127.0.0.1:${taken.addr.port}`]),
       1,
-      `mpcomm lab: --live-listen: Port ${taken.addr.port} on 127.0.0.1 is already in use`,
+      portInUse("mpcomm lab: --live-listen", taken.addr.port),
     );
     await hosts.write("a eu boss\n");
     const roles = `--inventory: ${inventory}:1: "boss" is not a role: use manager, peer, compare`;

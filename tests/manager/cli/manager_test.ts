@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readAddress } from "../../../src/base/address.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { sendManagerRequest } from "../../../src/manager/host/manager_client.ts";
-import { assertRefused, type Ending } from "../../cli/processes.ts";
+import { assertRefused, type Ending, portInUse } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { addressOf, Group, plain, startManager } from "../../compare/cli/group.ts";
 import { ioTest } from "../../permissions.ts";
@@ -69,10 +69,9 @@ ioTest("manager list without a manager is one line", async () => {
 ioTest("a manager's port that is in use is named, and so is another manager there", async () => {
   await using group = await Group.start();
   const { port } = group.manager.address;
-  const inUse = `mpcomm manager: Port ${port} on 127.0.0.1 is already in use`;
   await refuses(
     ["manager", "--listen", group.address],
-    `${inUse} by another group manager: use that one, or stop it with Ctrl-C in its terminal`,
+    portInUse("mpcomm manager", port, " by another group manager, which you can use"),
     1,
   );
 });
@@ -83,7 +82,7 @@ ioTest("whatever else uses a manager's port isn't taken for a manager", async ()
   const { port } = other.addr;
   await refuses(
     ["manager", "--listen", `127.0.0.1:${port}`],
-    `mpcomm manager: Port ${port} on 127.0.0.1 is already in use`,
+    portInUse("mpcomm manager", port),
     1,
   );
   await served;

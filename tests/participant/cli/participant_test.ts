@@ -107,11 +107,11 @@ ioTest("a busy port is reported before the coordinator is contacted", async () =
   const { port } = busy.addr;
   const a = group.start("a");
   const answer = await ask(a, `register ${port}`);
-  assert.deepEqual(answer, {
-    event: "error",
-    command: "register",
-    reason: `Port ${port} on 127.0.0.1 is already in use`,
-  });
+  assert.deepEqual([answer.event, answer.command], ["error", "register"]);
+  assert.match(
+    String(answer.reason),
+    new RegExp(`^Port ${port} on 127.0.0.1 is already in use\\. .*process`, "i"),
+  );
   assert.equal(await memberOf(group, "a"), undefined);
   await runCommands(a, "register", "disconnect");
   assert.equal((await ask(a, `reconnect ${port}`)).event, "error");

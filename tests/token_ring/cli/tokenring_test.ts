@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
 import { ask } from "../../cli/nodes.ts";
-import { assertRefused, type Program, RunningProcess } from "../../cli/processes.ts";
+import { assertRefused, portInUse, type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -286,7 +286,7 @@ ioTest("a node reports that its port is taken", async () => {
   await using ring = Ring.of("a");
   const port = Number(ring.addresses[0]!.split(":")[1]);
   const taken = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });
-  const line = new RegExp(`^mpcomm tokenring: Port ${port} on 127.0.0.1 is already in use$`, "m");
+  const line = portInUse("mpcomm tokenring", port);
   const ending = await runHere(ring.words("a"));
   taken.close();
   assertRefused(ending, 1, line);
