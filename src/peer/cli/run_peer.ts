@@ -33,6 +33,8 @@ import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
 import { OWN_HOST_VARIABLE } from "../../net/own_addresses.ts";
+import { portHolderHint } from "../../os/resource_holder.ts";
+import { refuseDuplicateName } from "../host/duplicate_name.ts";
 import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { warmUp } from "../host/warm_up.ts";
@@ -105,6 +107,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     const control = { host: udp.host, port: peer.control.port };
     // Machines from one image have the same host name, so the default port can't tell them apart.
     const name = options.name ?? defaultName(prefersDefaultPort ? peer.id % 1e6 : peer.udp.port);
+    await refuseDuplicateName(manager, name, peer.id, authenticator);
     const publicHost = Deno.env.get(OWN_HOST_VARIABLE);
     const registration = await Registration.open(
       manager,
@@ -145,7 +148,8 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       }
       if (prefersDefaultPort && peer.udp.port !== DEFAULT_PEER_PORT) {
         terminal.notice(
-          `Another process has port ${DEFAULT_PEER_PORT}, so this peer uses random ports`,
+          `Port ${DEFAULT_PEER_PORT} is in use, so this peer uses random ports` +
+            await portHolderHint(DEFAULT_PEER_PORT),
         );
       }
       explainBinding(options, peer.udp, terminal);

@@ -99,8 +99,8 @@ cloudTest("peers and compare behind one router keep their private addresses", as
 });
 
 cloudTest("a taken default port is named as a cause", async (cloud) => {
-  await startPeer(cloud, 2);
-  await (await startPeer(cloud, 2)).complaint(/Another process has port 5680/);
+  const { pid } = await startPeer(cloud, 2);
+  await (await startPeer(cloud, 2)).complaint(new RegExp(`Port 5680 is in use.* kill ${pid}\\n`));
   const compare = start(cloud, 0, "compare --messages 5 --peers 2");
   await compare.complaint(/can't be reached: .* stop the process that has taken that port/);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
-import { assertRefused, type Ending, RunningProcess } from "../../cli/processes.ts";
+import { assertRefused, type Ending, portInUse, RunningProcess } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { DatagramTap } from "../../compare/cli/datagram_tap.ts";
@@ -12,12 +12,35 @@ import { testWith } from "../../requirements.ts";
 
 const FAST = ["--interval", "1-3ms"];
 
-ioTest("a peer whose name is taken over exits with an error", async () => {
-  await using group = await Group.start([]);
-  const [first] = group.peers;
-  const second = group.join("--name", "p0");
-  await second.event("listening");
-  const { code, stderr } = await first!.end();
+ioTest("a peer that is started twice is refused, and the first one stays", async () => {
+  await using group = await Group.start(...plain(2));
+  const before = group.manager.members().map(({ name, udp }) => ({ name, udp }));
+  const { control } = await group.peers[0]!.event("listening");
+  const { code, stderr } = await group.join("--name", "p0").end();
+  assert.equal(code, 1);
+  assert.ok(stderr.includes(`p0 is already running at ${control}`), stderr);
+  assert.deepEqual(group.manager.members().map(({ name, udp }) => ({ name, udp })), before);
+  await group.comparesCleanly(10, "--messages", "5", ...FAST);
+});
+
+ioTest("a peer that was killed is replaced before its lease expires", async () => {
+  await using group = await Group.start(...plain(1));
+  const killed = group.startPeer("--name", "p1");
+  await killed.event("listening");
+  killed.kill("SIGKILL");
+  await killed.end();
+  await group.join("--name", "p1").event("listening");
+  await group.comparesCleanly(10, "--messages", "5", ...FAST);
+});
+
+testWith("POSIX signals")("a peer that was replaced while it was paused exits", async () => {
+  await using group = await Group.start();
+  const first = group.startPeer("--name", "p0");
+  await first.event("listening");
+  first.kill("SIGSTOP");
+  await group.join("--name", "p0").event("listening");
+  first.kill("SIGCONT");
+  const { code, stderr } = await first.end();
   assert.equal(code, 1);
   assert.match(
     stderr,
@@ -121,7 +144,7 @@ ioTest("a port of --listen is the control port's number too", async () => {
   assertRefused(
     await peer(group.address, "--listen", String(control)),
     1,
-    `mpcomm peer: Port ${port} on 127.0.0.1 is already in use`,
+    portInUse("mpcomm peer", port),
   );
   const other = group.join("--listen", String(control), "--control-port", "0");
   const listening = await other.event("listening");
