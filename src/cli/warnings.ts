@@ -16,6 +16,7 @@ import {
   isOwnHost,
   listInterfaces,
   type NetworkInterface,
+  OWN_HOST_VARIABLE,
 } from "../net/own_addresses.ts";
 import { isIP, resolveHost } from "../net/resolve.ts";
 import type { GroupMember } from "./members_file.ts";
@@ -55,7 +56,8 @@ export function explainBinding(
       `${formatAddress(given)} must be forwarded to this process, which is ${listening}`,
     );
   }
-  if (!isUnspecified(bound.host) || isOwnHost(given.host)) return;
+  const isKnownAsOwn = isOwnHost(given.host) || given.host === Deno.env.get(OWN_HOST_VARIABLE);
+  if (!isUnspecified(bound.host) || isKnownAsOwn) return;
   const line = isIP(given.host) === 0
     ? `So that others reach it as ${given.host}, this process is ${listening} (all addresses)`
     : `${given.host} isn't on an interface of this machine: assuming NAT, and ${listening} (all addresses)`;
@@ -156,6 +158,7 @@ export function printReachability(
   terminal: Terminal,
   settings: AddressSettings = {},
   interfaces: readonly NetworkInterface[] = listInterfaces(),
+  ownHost = Deno.env.get(OWN_HOST_VARIABLE),
 ): void {
   explainBinding(settings, listenAddress, terminal);
   const { advertise } = settings;
@@ -172,7 +175,7 @@ export function printReachability(
     terminal.notice(
       `Only this machine can reach it; for others, start it with --listen ${wildcardAddress}`,
     );
-  } else if (isUnspecified(host)) {
+  } else if (isUnspecified(host) && !ownHost) {
     const addresses = externalAddresses({ host, port }, interfaces);
     if (addresses.length === 0) return;
     const cloudHint = externalHosts(0, interfaces).every(isPrivate)

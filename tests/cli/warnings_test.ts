@@ -101,10 +101,10 @@ function interfacesWith(...addresses: string[]): NetworkInterface[] {
 }
 
 Deno.test("a server prints how others can reach it, except with --json", () => {
-  const said = (host: string, json = false, interfaces = interfacesWith("192.0.2.7")) => {
+  const said = (host: string, json = false, interfaces = interfacesWith("192.0.2.7"), own = "") => {
     const streams = new FakeStreams();
     const terminal = new Terminal({ command: "m", streams, json });
-    printReachability({ host, port: 5678 }, terminal, {}, interfaces);
+    printReachability({ host, port: 5678 }, terminal, {}, interfaces, own);
     assert.equal(streams.out, "");
     return streams.err;
   };
@@ -123,6 +123,7 @@ Deno.test("a server prints how others can reach it, except with --json", () => {
     `${others} 10.0.0.7:5678; on a cloud VM, give everyone its public address\n`,
   );
   assert.equal(said("0.0.0.0", false, interfacesWith()), "");
+  assert.equal(said("0.0.0.0", false, interfacesWith("10.0.0.7"), "203.0.113.7"), "");
 });
 
 Deno.test("an ssh user gets a hint on how to open a page that only this machine can reach", () => {

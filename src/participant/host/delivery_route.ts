@@ -383,10 +383,12 @@ export class DeliveryRoute {
     this.#switchToOutbound();
     if (this.#hasReportedFallback) return;
     this.#hasReportedFallback = true;
-    this.#warn(
-      `${this.#describeBlocked(registeredAddress)}, so messages arrive over an outbound ` +
-        "connection instead; nothing is lost",
-    );
+    const { options } = this.#context;
+    const reason = `${this.#describeBlocked(registeredAddress)}, so messages arrive over an ` +
+      "outbound connection instead; nothing is lost";
+    // Nobody expects a random port to be open.
+    const isHarmless = this.#requestedPort === 0 && options.advertise === undefined;
+    options.onEvent({ type: "warning", reason, isHarmless });
   }
 
   #describeBlocked(registeredAddress: Address): string {

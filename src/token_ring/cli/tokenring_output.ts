@@ -71,7 +71,9 @@ export class TokenringOutput extends SessionOutput implements Disposable {
         return this.#printQuorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
       case "warning":
         this.event({ event: "warning", reason: event.reason });
-        if (!event.isHarmless) this.terminal.warn(event.reason);
+        if (event.isStartWait && this.showsText) {
+          this.notice(event.reason.replace(/^./, (letter) => letter.toUpperCase()));
+        } else if (!event.isHarmless) this.terminal.warn(event.reason);
     }
   }
 
@@ -172,8 +174,9 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     const mayShorten = reachableCount > 1 && !this.#hasSeenRing;
     const remedy = `start ${Math.max(1, needed - reachableCount)} more` +
       (mayShorten ? ", or shorten the machines file and restart all nodes" : "");
-    // On one host, nodes are absent because the user starts and stops them one by one.
-    if (isOnOneHost(this.#machines) && this.showsText) {
+    // Here, nodes are absent because the user starts and stops them one by one.
+    const isExpected = isOnOneHost(this.#machines) || this.interactive || !this.#hasSeenRing;
+    if (isExpected && this.showsText) {
       const verb = reachableCount === 1 ? "answers" : "answer";
       this.notice(
         `Only ${reachableCount} of ${machineCount} nodes ${verb}, and the token needs ${needed}: ${remedy}`,

@@ -110,7 +110,13 @@ export type RingHostEvent =
     readonly isUnknown?: boolean;
   }
   /** A problem that doesn't stop the node. A harmless one appears only in JSON. */
-  | { readonly type: "warning"; readonly reason: string; readonly isHarmless?: boolean };
+  | {
+    readonly type: "warning";
+    readonly reason: string;
+    readonly isHarmless?: boolean;
+    /** Whether the node is only waiting for the others to be started. */
+    readonly isStartWait?: boolean;
+  };
 
 /** A node's status and counters. */
 export interface RingStats extends RingNodeStatus, DatagramCounts {
@@ -530,7 +536,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       this.#callbacks.runAll();
     }
     const wait = this.#diagnosis.takeLongWait(now);
-    if (wait !== null) this.#reportObstacle(wait);
+    if (wait !== null) this.#reportObstacle(wait, this.#diagnosis.blockReason === "start_quorum");
     this.#listChanges.searchIfDue(now);
     this.#scheduleNextTurn(now);
   }
@@ -657,8 +663,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   /** Warns the node's user, and the clients in other processes that wait for the lock. */
-  #reportObstacle(reason: string): void {
-    this.#emit({ type: "warning", reason });
+  #reportObstacle(reason: string, isStartWait = false): void {
+    this.#emit({ type: "warning", reason, ...(isStartWait && { isStartWait }) });
     if (this.#ring.status.hasQuorum !== false) return;
     const { length } = this.#options.machines;
     this.#applyInput(() =>
