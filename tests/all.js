@@ -398,6 +398,7 @@ import "./os/pause_test.ts";
 import "./os/process_identity_test.ts";
 import "./os/process_load_test.ts";
 import "./os/process_table_test.ts";
+import "./os/resource_holder_test.ts";
 import "./os/self_command_test.ts";
 import "./os/shell_quote_test.ts";
 import "./os/systemd_notify_test.ts";
@@ -653,6 +654,7 @@ import "./waiter_test.ts";
 /** @import {} from "./cloud/lab_away_test.ts" */
 /** @import {} from "./cloud/lab_inventory_test.ts" */
 /** @import {} from "./cloud/nat_test.ts" */
+/** @import {} from "./cloud/printed_steps_test.ts" */
 /** @import {} from "./cloud/ssh_hosts_test.ts" */
 /** @import {} from "./cloud/ssh_reasons_test.ts" */
 /** @import {} from "./cloud/terraform_test.ts" */

@@ -9,18 +9,31 @@ fail() { echo "FAILED: $*" >&2; exit 1; }
 config=''
 if [ $# -eq 3 ] && [ "$1" = -F ]; then config=$2; shift 2; fi
 if [ $# -ne 1 ] || [ ! -r "$1" ]; then usage; fi
-# Prints the hosts that have a role.
-hosts_with() {
-  LC_ALL=C awk -v role="$1" '{ sub(/^\357\273\277/, ""); sub(/#.*/, ""); gsub(/[^ \t]*=[^ \t]*/, "") }
-    { host = $1; $1 = $2 = "" } tolower($0) ~ role { print host }' "$2"
-}
-manager=$(hosts_with manager "$1") peers=$(hosts_with peer "$1") hosts=$(hosts_with 'manager|peer' "$1")
-set -- $peers
-if [ -z "$manager" ] || [ $# -lt 2 ]; then
-  echo "The inventory needs a manager and two peers, in plain text lines of HOST REGION ROLES" >&2
+
+# For each command that it prints, install saves a line: step COMMAND HOST NAME PORT ARGUMENTS.
+digest=$({ sha256sum || shasum -a 256; } <"$1" 2>/dev/null) || fail "sha256sum or shasum is needed"
+steps=${XDG_STATE_HOME:-$HOME/.local/state}/mpcomm/assignments/${digest%% *}
+if [ ! -r "$steps" ]; then
+  echo "$1 is new or has changed: run mpcomm deploy install --inventory $1" >&2
   exit 2
 fi
-first=$1 second=$2 count=$#
+# each COMMAND ACTION: calls ACTION with the words of each step of that command.
+each() {
+  wanted=$1 action=$2
+  # shellcheck disable=SC2317 # The saved steps call it.
+  step() { [ "$1" != "$wanted" ] || $action "$@"; }
+  # shellcheck source=/dev/null
+  . "$steps"
+}
+print_host() { echo "$2"; }
+manager=$(each manager print_host) compare=$(each compare print_host) peers=$(each peer print_host)
+hosts=$(printf '%s\n' $manager $compare $peers | sort -u)
+install_config=''
+each peer :
+config=${config:-$install_config}
+set -- $peers
+if [ $# -lt 2 ]; then echo "The inventory needs two peers" >&2; exit 2; fi
+first=$1 count=$#
 
 # Each host gets a temporary folder, with the files as install wrote them. Your own logs, store
 # and ring state stay as they are.
@@ -29,12 +42,17 @@ folder=mpcomm-assignments/${work##*/}
 
 connect() {
   ssh ${config:+-F "$config"} -T -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=5 \
+    -a -x -o RemoteCommand=none -o ClearAllForwardings=yes -o LogLevel=ERROR \
     -o ControlMaster=auto -o ControlPersist=60 -o ControlPath="$work/%C" "$@"
 }
 # on HOST SCRIPT: runs a script in the temporary folder. The echo ends the login's own output.
 on() { printf 'echo; cd ~/%s || exit; . ./variables; %s\n' "$folder" "$2" | connect -- "$1" sh; }
-# start HOST COMMAND ARGS: starts mpcomm in the background, with a FIFO as its keyboard.
-start() { on "$1" "mkfifo $2.in; ../mpcomm $2 $3 <>$2.in >$2.out 2>&1 & echo \$! >$2.pid" >/dev/null; }
+# start COMMAND [OPTIONS]: starts the command's steps in the background, with FIFOs as keyboards.
+start() { options=${2:-}; each "$1" start_step; }
+start_step() {
+  on "$2" "echo name=$3 port=$4 >>variables; mkfifo $1.in
+    ../mpcomm $1 $5 $options <>$1.in >$1.out 2>&1 & echo \$! >$1.pid" >/dev/null
+}
 # enter HOST COMMAND LINE: types a line.
 enter() { on "$1" "echo $3 1<>$2.in" >/dev/null; }
 # await HOST COMMAND PATTERN [COUNT]: waits until the command has printed that many matching lines.
@@ -84,26 +102,20 @@ for host in $hosts; do
   connect -- $host "mkdir $folder && cd $folder && cp ../.generated/* . && cat >variables" \
     >/dev/null <<'END' || fail "$host isn't ready: run mpcomm deploy install"
 export XDG_STATE_HOME="$PWD/state"
-if [ -e participant.conf ]; then
-  name=$(sed -n 1p participant.conf) server=$(sed -n 3p participant.conf)
-  address=$(awk -v name="$name" '$1 == name { print $2 }' machines.txt) port=${address##*:}
-  previous=$(awk -v name="$name" '$1 == name { print last } { last = $1 }' machines.txt)
-  port_options=$([ $port = 5680 ] || echo --listen 0.0.0.0:$port --advertise "$address")
-fi
 END
 done
 
-# Ordered multicast. The manager uses the coordinator's port, and compare runs beside a peer.
-start $manager manager '--listen "$(sed 1q coordinator.conf)"'
+# Ordered multicast.
+start manager
 await $manager manager 'Group manager at'
-for host in $peers; do start $host peer '--manager "$server" --name $name $port_options'; done
+start peer
 for host in $peers; do await $host peer 'waits for a comparison server'; done
-start $second compare '--manager "$server" --messages 20 --order lamport'
-await $second compare "delivered the same $((20 * count)) messages in the same order"
+start compare '--messages 20 --order lamport'
+await $compare compare "delivered the same $((20 * count)) messages in the same order"
 passed "ordered multicast: the $count logs are equal"
 
 # Chat. All type at once.
-for host in $peers; do start $host chat '$name'; done
+start chat
 for host in $peers; do await $host chat 'You are in the chat'; done
 for line in 1 2 3; do
   for host in $peers; do enter $host chat "line-$line-of-\$name" & done
@@ -117,9 +129,10 @@ done
 passed "chat: all saw the same $((3 * count)) lines in one order"
 
 # Persistent multicast. All but the first are offline when it sends.
-start $manager coordinator coordinator.conf
+start coordinator
 await $manager coordinator 'Coordinator at'
-for host in $peers; do start $host participant participant.conf; enter $host participant 'register $port'; done
+start participant
+for host in $peers; do enter $host participant 'register $port'; done
 for host in $peers; do await $host participant 'ok: registered'; done
 shift
 for host; do enter $host participant disconnect; await $host participant 'ok: disconnected'; done
@@ -130,7 +143,7 @@ for host in $peers; do await $host participant ': while-away'; done
 passed "persistent multicast: the backlog arrived after reconnect"
 
 # Token ring. A job keeps the lock a little after its last line, while that line travels here.
-for host in $peers; do start $host tokenring '$name --start --start-quorum all'; done
+start tokenring
 for host in $peers; do await $host tokenring 'Token [0-9]'; done
 for host in $peers; do
   on $host 'echo $$ >job.pid; exec ../mpcomm tokenring $name lock --timeout 90s -- \
@@ -142,7 +155,7 @@ wait
 passed "token ring: the $count jobs didn't overlap"
 
 # Gossip, along a line of neighbors.
-for host in $peers; do start $host gossip '$name --neighbors ${previous:+--add $previous}'; done
+start gossip
 for host in $peers; do await $host gossip 'is a neighbor'; done
 enter $first gossip 'say pineapple'
 for host in $peers; do await $host gossip ': pineapple'; done

@@ -101,7 +101,9 @@ export class Deployment {
 
   async install(): Promise<number> {
     await this.#hosts.resolveAliases();
-    return await install(this.#hosts.inventory, this.#executables!, this.#labHosts, this.#terminal);
+    const { inventory } = this.#hosts;
+    const { sshConfig } = this.#options;
+    return await install(inventory, sshConfig, this.#executables!, this.#labHosts, this.#terminal);
   }
 
   async up(): Promise<number> {

@@ -1,5 +1,7 @@
 /** `deploy install`: prepares the hosts for running the five assignments by hand. */
 
+import { createHash } from "node:crypto";
+import { join, resolve } from "node:path";
 import { DEFAULT_PEER_PORT, formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../cli/exit_codes.ts";
 import { SECRET_VARIABLE } from "../../../cli/secret_option.ts";
@@ -7,6 +9,7 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { OWN_HOST_VARIABLE } from "../../../net/own_addresses.ts";
 import { newSecret } from "../../../net/secret_file.ts";
 import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
+import { stateFolder } from "../../../os/state_folder.ts";
 import {
   ASSIGNMENT_FOLDER,
   claimFolder,
@@ -34,6 +37,7 @@ interface Step {
 /** Prepares every host that can be reached, and returns the exit code. */
 export async function install(
   inventory: Inventory,
+  sshConfig: string | undefined,
   executables: Executables,
   labHosts: LabHosts,
   terminal: Terminal,
@@ -61,7 +65,12 @@ export async function install(
   });
   labHosts.stop.throwIfAborted();
 
-  if (failures.size < hosts.length) printSteps(inventory, terminal);
+  if (failures.size < hosts.length) {
+    printSteps(inventory, terminal);
+    await saveSteps(inventory, sshConfig).catch((error: Error) =>
+      terminal.warn(`the steps can't be saved for assignments.sh: ${error.message}`)
+    );
+  }
   for (const [{ host }, reason] of failures) terminal.error(`${host}: ${reason}`);
   return failures.size === 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -117,7 +126,7 @@ function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[
       ...peers.map((host) => ({
         host,
         args: ["participant", "participant.conf"],
-        input: [`register ${host.peer.port}`, "msend hello"],
+        input: [`join ${host.peer.port}`, "msend hello"],
       })),
     ],
     "Token ring": peers.map((host) => ({
@@ -137,6 +146,9 @@ function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[
 function printSteps(inventory: Inventory, terminal: Terminal): void {
   terminal.print("\nRun one assignment at a time, with a terminal for each command.");
   terminal.print(`In each terminal, log in to the host and type: cd ~/${ASSIGNMENT_FOLDER}`);
+  terminal.print(
+    "To end an assignment, press Ctrl-C in its terminals, from the last to the first.",
+  );
   const hostWidth = Math.max(...inventory.hosts.map(({ host }) => host.length));
   for (const [assignment, steps] of Object.entries(listSteps(inventory))) {
     terminal.print(`\n${terminal.bold(assignment)}`);
@@ -147,4 +159,24 @@ function printSteps(inventory: Inventory, terminal: Terminal): void {
       terminal.print(`  ${host.padEnd(hostWidth)}  ${command}${terminal.dim(hint)}`);
     }
   }
+}
+
+/**
+ * Saves the steps for `examples/cloud/assignments.sh`, as shell code. The file is named after the
+ * inventory's SHA-256 digest, so the script finds no steps for an inventory that has changed since.
+ */
+async function saveSteps(inventory: Inventory, sshConfig: string | undefined): Promise<void> {
+  const state = stateFolder();
+  if (state === null) throw new Error("neither HOME nor XDG_STATE_HOME is set");
+  if (!(await Deno.stat(inventory.file)).isFile) return; // The script can't read a pipe again.
+  const digest = createHash("sha256").update(await Deno.readFile(inventory.file)).digest("hex");
+  const config = sshConfig === undefined || sshConfig === "none" ? sshConfig : resolve(sshConfig);
+  const lines = Object.values(listSteps(inventory)).flat().map(({ host, args: [name, ...args] }) =>
+    commandLine(["step", name!, host.host, host.name, `${host.peer.port}`, commandLine(args)])
+  );
+  await Deno.mkdir(join(state, "assignments"), { recursive: true });
+  await Deno.writeTextFile(
+    join(state, "assignments", digest),
+    `install_config=${shellQuote(config ?? "")}\n${lines.join("\n")}\n`,
+  );
 }

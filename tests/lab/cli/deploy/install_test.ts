@@ -38,7 +38,7 @@ ioTest("install gives each host its own files, and says what to type there", asy
   assert.equal(site.read("b", "participant.conf"), "ben\nben.log\n203.0.113.1:5678\n");
   assert.match(stdout, /^ +b +\.\/mpcomm peer --manager 203.0.113.1:5678 --name ben$/m);
   assert.match(stdout, /^ +c +\.\/mpcomm peer .* --advertise 203.0.113.3:5690$/m);
-  assert.match(stdout, /^ +c +\.\/mpcomm participant .* register 5690/m);
+  assert.match(stdout, /^ +c +\.\/mpcomm participant .* join 5690/m);
   assert.match(stdout, /gossip ben --neighbors --add west/);
   assert.deepEqual(await site.processes(), []);
   await site.deploy(0, "up");
