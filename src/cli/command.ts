@@ -58,7 +58,7 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   run(options: Options, terminal: Terminal, table: CommandTable): Promise<number>;
 }
 
-/** What a command is for. `mpcomm --help` lists the commands by purpose. */
+/** What a command is for. `mpcomm --help-all` lists the commands by purpose. */
 export type Purpose = "assignments" | "experiments" | "simulations" | "operations" | "reference";
 
 export interface CommandEntry {

@@ -24,12 +24,12 @@ export const command: Command<HelpOptions> = {
   usage: ["help", "help COMMAND", "help TOPIC"],
   description: [
     "Prints the help for a command, like its --help, or for a topic: " +
-    `${Object.keys(TOPICS).join(", ")}. Without an argument, it lists the commands and topics.`,
+    `${Object.keys(TOPICS).join(", ")}. Without an argument, it lists the main commands.`,
     "The man page contains all of it: see mpcomm man --help.",
   ],
   parser,
   examples: {
-    "help": "all commands and topics",
+    "help": "the main commands",
     "help order": "what each order guarantees",
     "help coordinator": "the same as mpcomm coordinator --help",
     "help coordinator --help-all": "its full reference",

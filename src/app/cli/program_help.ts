@@ -22,19 +22,25 @@ const PURPOSE_TITLES: Readonly<Record<Purpose, string>> = {
   reference: "Get help",
 };
 
-/** Returns the page of `mpcomm --help`: the commands by purpose, and the topics. */
+/** What `mpcomm --help` lists beside the assignments. One more wouldn't fit a screen of 24 rows. */
+const MAIN_COMMANDS = ["lab", "playground", "deploy", "test", "simulate", "report", "member"];
+
+/** Returns the page of `mpcomm --help`: the main commands, without their subcommands. */
 export function formatProgramHelp(table: CommandTable, layout: HelpLayout): string {
-  return [
-    joinBlocks(overviewBlocks(table, layout)),
-    `${heading("Topics", layout)} mpcomm help ${Object.keys(TOPICS).join("|")}`,
-    `${heading("Exit codes and common options", layout)} mpcomm --help-all`,
-  ].join("\n");
+  const restTitle = `All ${Object.keys(table).length} commands, help topics and exit codes`;
+  return joinBlocks([
+    formatIntroduction(layout),
+    formatPurpose("assignments", table, layout),
+    formatCommandList("Experiment, test and build", MAIN_COMMANDS, table, layout),
+  ]) + `\n${heading(restTitle, layout)} mpcomm --help-all`;
 }
 
-/** Returns the page of `mpcomm --help-all`, which adds the common options and the exit codes. */
+/** Returns the page of `mpcomm --help-all`: all commands, topics, common options and exit codes. */
 export function formatFullProgramHelp(table: CommandTable, layout: HelpLayout): string {
+  const purposes = Object.keys(PURPOSE_TITLES) as Purpose[];
   return joinBlocks([
-    ...overviewBlocks(table, layout),
+    formatIntroduction(layout),
+    ...purposes.map((purpose) => formatPurpose(purpose, table, layout)),
     formatList("Topics", Object.entries(TOPICS).map(([name, { brief }]) => [name, brief]), layout),
     formatList("Options of every command", [
       ["--json", "Print one JSON object per line on stdout"],
@@ -47,16 +53,15 @@ export function formatFullProgramHelp(table: CommandTable, layout: HelpLayout): 
   ]);
 }
 
-function overviewBlocks(table: CommandTable, layout: HelpLayout): string[] {
-  return [
-    "Run, compare and check group-communication protocols.\n" +
+function formatIntroduction(layout: HelpLayout): string {
+  return "Run, compare and check group-communication protocols.\n" +
     "Start with: mpcomm lab (an experiment), or mpcomm playground (lessons)\n" +
-    formatUsage(["COMMAND [OPTIONS | --help] | --version"], layout),
-    ...Object.entries(PURPOSE_TITLES).map(([purpose, title]) => {
-      const names = Object.keys(table).filter((name) => table[name]?.purpose === purpose);
-      return names.length === 0 ? "" : formatCommandList(title, names, table, layout);
-    }),
-  ];
+    formatUsage(["COMMAND [OPTIONS | --help] | --version"], layout);
+}
+
+function formatPurpose(purpose: Purpose, table: CommandTable, layout: HelpLayout): string {
+  const names = Object.keys(table).filter((name) => table[name]?.purpose === purpose);
+  return names.length === 0 ? "" : formatCommandList(PURPOSE_TITLES[purpose], names, table, layout);
 }
 
 function formatList(

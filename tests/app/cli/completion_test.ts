@@ -76,6 +76,15 @@ ioTest("commands, options and values are completed", async () => {
   }
 });
 
+ioTest("every command is completed", async () => {
+  for (const name of Object.keys(COMMANDS)) {
+    const words = name.split(" ");
+    const offered = (await suggestNext(words.with(-1, ""), COMMANDS))
+      .flatMap((suggestion) => suggestion.kind === "literal" ? [suggestion.text] : []);
+    assert.ok(offered.includes(words.at(-1)!), name);
+  }
+});
+
 ioTest("names of files and folders are left to the shell", async () => {
   const kinds = async (words: readonly string[]) =>
     (await suggestNext(words, COMMANDS)).map((suggestion) =>

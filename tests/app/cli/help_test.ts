@@ -563,13 +563,17 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   });
 }
 
-ioTest("the program's help lists every command and nothing else", async () => {
+ioTest("help, --help and -h print the same page", async () => {
   const stdout = `${formatProgramHelp(COMMANDS, PLAIN)}\n`;
   const endings = [await runToEnd(["help"]), await runHere(["--help"]), await runHere(["-h"])];
   for (const ending of endings) {
     assert.deepEqual([ending.code, ending.stdout, ending.stderr], [0, stdout, ""]);
   }
-  const names = [...stdout.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, name]) => name);
+});
+
+ioTest("the program's full help lists every command and nothing else", async () => {
+  const [commandLists] = (await runHere(["--help-all"])).stdout.split("\nTopics:");
+  const names = [...commandLists.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, name]) => name);
   assert.deepEqual(names.toSorted(), Object.keys(COMMANDS).toSorted());
 });
 

@@ -14,8 +14,8 @@ const PLAIN = { width: 80, colors: false };
 /** A little more than two screens of 24 rows. */
 const MAX_ROWS = 55;
 
-/** The overview needs a row for each command. */
-const MAX_OVERVIEW_ROWS = 57;
+/** A screen of 24 rows, without the row of the shell's prompt. */
+const MAX_OVERVIEW_ROWS = 23;
 
 /** Counts the rows that a page takes in a terminal, which wraps long examples. */
 function countRows(page: string): number {
@@ -62,13 +62,24 @@ ioTest("each way to ask for help prints the right page", async () => {
   }
 });
 
-Deno.test("the program's help is short, with the original commands on the first screen", () => {
+Deno.test("the program's help fits one screen, with each assignment and each family", () => {
   const page = formatProgramHelp(COMMANDS, PLAIN);
   assert.ok(countRows(page) <= MAX_OVERVIEW_ROWS, `${countRows(page)} rows`);
-  const firstScreen = page.split("\n").slice(0, 24).join("\n");
-  const names = ["manager", "peer", "compare", "coordinator", "participant", "tokenring", "gossip"];
-  for (const name of names) assert.ok(firstScreen.includes(`\n  ${name}  `), name);
-  assert.match(firstScreen, /mpcomm lab\b.*mpcomm playground\b/);
+  for (const line of page.split("\n")) assert.ok(line.length <= PLAIN.width, line);
+  for (const [name, { purpose }] of Object.entries(COMMANDS)) {
+    const [family, subcommand] = name.split(" ");
+    if (purpose !== "assignments" && subcommand === undefined) continue;
+    assert.equal(page.split(`\n  ${family} `).length - 1, 1, name);
+  }
+  assert.match(page, /mpcomm lab\b.*mpcomm playground\b/);
+  assert.match(page, /mpcomm --help-all$/);
+});
+
+ioTest("a family's help lists all its subcommands", async () => {
+  for (const name of Object.keys(COMMANDS).filter((name) => name.includes(" "))) {
+    const { stdout } = await runHere([name.split(" ")[0], "--help"]);
+    assert.ok(stdout.includes(`\n  ${name}  `), name);
+  }
 });
 
 ioTest("the program's full help has the common options and the exit codes", async () => {
