@@ -81,5 +81,5 @@ const JSON_LAYOUT: HelpLayout = { width: 80, colors: false };
 /** Prints a page on stdout, even with `--quiet`, since the user asked for it. */
 export function printHelp(terminal: Terminal, formatPage: (layout: HelpLayout) => string): void {
   if (terminal.json) terminal.event({ event: "help", page: `${formatPage(JSON_LAYOUT)}\n` });
-  else terminal.result(formatPage({ width: terminal.width, colors: terminal.colors }));
+  else terminal.write(`${formatPage({ width: terminal.width, colors: terminal.colors })}\n`);
 }

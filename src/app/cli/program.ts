@@ -47,7 +47,7 @@ export async function runToExit(table: CommandTable, args: readonly string[]): P
     hasFailed = true;
     const terminalOptions = { command: "mpcomm", logFormat: findLogFormat(args) };
     try {
-      const code = await reportError(error, terminalOptions);
+      const code = await reportError(error, args, terminalOptions);
       Deno.exit(await drainOutput(code, DRAIN_TIMEOUT_MS, terminalOptions));
     } catch {
       // Reporting the error failed too. Rethrowing would not help, because `exitWithError` ignores
@@ -107,7 +107,7 @@ export async function runProgram(
     return await drainOutput(code, code > 128 ? DRAIN_TIMEOUT_MS : Infinity, terminalOptions);
   } catch (error) {
     return await drainOutput(
-      await reportError(error, terminalOptions),
+      await reportError(error, argv, terminalOptions),
       DRAIN_TIMEOUT_MS,
       terminalOptions,
     );
@@ -136,13 +136,12 @@ async function drainOutput(
  *
  * @returns The exit code: 2 for a {@linkcode UsageError}, 1 for any other error.
  */
-async function reportError(error: unknown, terminalOptions: TerminalOptions): Promise<number> {
-  // In JSON mode, `print` writes to stderr, which is where the stack trace should go.
-  const terminal = new Terminal({ ...terminalOptions, json: true, color: !Deno.noColor });
+async function reportError(error: unknown, args: readonly string[], options: TerminalOptions): Promise<number> {
+  const terminal = createTerminal({ ...options, color: !Deno.noColor }, args);
   const message = error instanceof Error ? error.message || error.name : String(error);
   const { portInUseHint } = await import("../../net/tcp_errors.ts"); // Kept out of the start-up.
   terminal.error(message + await portInUseHint(error));
-  if (isDebugEnabled() && error instanceof Error) terminal.print(error.stack ?? "");
+  if (isDebugEnabled() && error instanceof Error) terminal.notice(error.stack ?? "");
   return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILURE;
 }
 
@@ -202,7 +201,7 @@ async function runCommand(
     const { formatCommandHelp, formatShortHelp } = await import("./command_help.ts");
     const formatPage = asksForFullHelp(args) ? formatCommandHelp : formatShortHelp;
     printHelp(
-      createHelpTerminal(terminalOptions, args),
+      createTerminal(terminalOptions, args),
       (layout) => formatPage(name, table, command, layout),
     );
     return EXIT_SUCCESS;
@@ -257,7 +256,7 @@ async function runWithoutCommand(
     const { formatFullProgramHelp, formatProgramHelp } = await import("./program_help.ts");
     const formatPage = asksForFullHelp(args) ? formatFullProgramHelp : formatProgramHelp;
     printHelp(
-      createHelpTerminal(terminalOptions, args),
+      createTerminal(terminalOptions, args),
       (layout) => formatPage(table, layout),
     );
     return EXIT_SUCCESS;
@@ -301,8 +300,8 @@ function asksForFullHelp(args: readonly string[]): boolean {
   return argsBeforeSeparator(args).includes(FULL_HELP_OPTION);
 }
 
-/** Creates the terminal for help. `--json` is honoured although the options aren't parsed. */
-function createHelpTerminal(terminalOptions: TerminalOptions, args: readonly string[]): Terminal {
+/** Creates a terminal that honours `--json` although the options aren't parsed. */
+function createTerminal(terminalOptions: TerminalOptions, args: readonly string[]): Terminal {
   return new Terminal({ ...terminalOptions, json: argsBeforeSeparator(args).includes("--json") });
 }
 

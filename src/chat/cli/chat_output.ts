@@ -48,12 +48,15 @@ export class ChatOutput extends SessionOutput implements Disposable {
         const { sender, seq, text } = event;
         this.event({ event: "deliver", sender, seq, text });
         const line = this.formatChatLine(sender, text, TIME_COLUMNS);
-        return this.terminal.result(this.interactive ? this.#withTimestamp(line) : line);
+        const shownLine = this.interactive ? this.#withTimestamp(line) : line;
+        return this.terminal.result(shownLine, { isVerbatim: true });
       }
       case "earlier": {
         const { sender, seq, text } = event;
         this.event({ event: "earlier", sender, seq, text });
-        return this.notice(`Earlier, ${escapeControls(sender)}: ${escapeControls(text)}`);
+        const line = `Earlier, ${escapeControls(sender)}: ${escapeControls(text)}`;
+        if (this.interactive) return this.notice(line);
+        return this.terminal.notice(line, { isVerbatim: true });
       }
       case "silent":
       case "heard": // Print no notice here, because the `view` or `blocked` event that follows prints one.

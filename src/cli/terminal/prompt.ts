@@ -95,7 +95,8 @@ export class Prompt implements Disposable {
       onLine: (line) => {
         if (onTypedLine !== undefined) return onTypedLine(line);
         // The editor has erased the line, so echo it above the command's reply.
-        if (line.trim() !== "") terminal.print(terminal.dim(`${prompt}${escapeControls(line)}`));
+        const echo = terminal.dim(`${prompt}${escapeControls(line)}`);
+        if (line.trim() !== "") terminal.print(echo, { isVerbatim: true });
         void feed(line);
       },
       onInterrupt: () => this.signals.interrupt(),

@@ -4,7 +4,7 @@ import { LineBuffer } from "../../os/line_buffer.ts";
 import { escapeControls } from "../quote.ts";
 import { NameColors } from "./name_colors.ts";
 import type { Terminal } from "./terminal.ts";
-import { wrapWords } from "./text_layout.ts";
+import { wrapSentences, wrapWords } from "./text_layout.ts";
 
 /** Prints for one node. Each protocol subclasses it with its own events. */
 export class SessionOutput {
@@ -69,20 +69,22 @@ export class SessionOutput {
 
   /** Prints an unsolicited, human-readable notice. */
   protected notice(text: string): void {
-    if (this.interactive) this.terminal.print(this.wrap(text));
+    if (this.interactive) this.terminal.print(text);
     else this.terminal.notice(text);
   }
 
   /** Formats a chat line that starts at column `indent`. */
   protected formatChatLine(name: string, text: string, indent = 0): string {
     const nameLabel = `${escapeControls(name)}:`;
-    const line = this.wrap(`${nameLabel} ${escapeControls(text)}`, indent);
-    return this.interactive ? this.paint(nameLabel, name) + line.slice(nameLabel.length) : line;
+    const line = `${nameLabel} ${escapeControls(text)}`;
+    if (!this.interactive) return line;
+    const rows = wrapWords(line, indent, this.terminal.width);
+    return this.paint(nameLabel, name) + rows.slice(nameLabel.length);
   }
 
   /** Wraps text if the session is interactive. */
   protected wrap(text: string, indent = 0): string {
-    return this.interactive ? wrapWords(text, indent, this.terminal.width) : text;
+    return this.interactive ? wrapSentences(text, indent, this.terminal.width) : text;
   }
 
   /** Prints the buffered lines. */

@@ -13,6 +13,7 @@
  *
  * So `--quiet` keeps only results and errors, and `--json` keeps stdout for JSON alone. With
  * `--log-format json`, each text on stderr is a record for log collectors, and there is no progress.
+ * On a terminal, sentences are wrapped at spaces, except with `--json`.
  */
 
 import { setImmediate } from "node:timers";
@@ -24,6 +25,7 @@ import { oneLine, redactCredentials } from "../quote.ts";
 import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
 import { Output } from "./output.ts";
 import { DEFAULT_WIDTH, type MaybeTerminal, STANDARD_STREAMS, type Streams } from "./streams.ts";
+import { wrapSentences } from "./text_layout.ts";
 import type { ByteSink } from "./write_fully.ts";
 
 /** The formats of stderr: plain text, or one JSON object per message. */
@@ -50,6 +52,11 @@ export interface TerminalOptions {
   readonly logFormat?: LogFormat;
   /** The process's own streams by default. */
   readonly streams?: Streams;
+}
+
+interface LineOptions {
+  /** Whether the text is a user's or another program's, which must not be wrapped. */
+  readonly isVerbatim?: boolean;
 }
 
 type Style = "bold" | "dim" | "red" | "green" | "yellow";
@@ -107,6 +114,7 @@ export class Terminal {
   readonly json: boolean;
   readonly quiet: boolean;
   readonly #isStdoutTaken: boolean;
+  readonly #wraps: boolean;
   readonly #command: string;
   readonly #color: boolean;
   readonly #logFormat: LogFormat;
@@ -125,6 +133,7 @@ export class Terminal {
     this.#command = options.command;
     this.#isStdoutTaken = options.isStdoutTaken ?? false;
     this.json = this.#isStdoutTaken || (options.json ?? false);
+    this.#wraps = options.json !== true;
     this.quiet = options.quiet ?? false;
     this.#color = options.color ?? true;
     this.#logFormat = options.logFormat ?? "text";
@@ -235,8 +244,8 @@ export class Terminal {
   }
 
   /** Prints a line of human-readable text, except with `--quiet`. */
-  print(text: string): void {
-    if (!this.quiet) this.#printLine(this.#textStream, text);
+  print(text: string, options?: LineOptions): void {
+    if (!this.quiet) this.#printLine(this.#textStream, text, options);
   }
 
   /**
@@ -248,16 +257,16 @@ export class Terminal {
   }
 
   /** Prints a line that isn't part of the results, except with `--quiet`. */
-  notice(text: string): void {
-    if (!this.quiet) this.#printLine(this.#streams.stderr, text);
+  notice(text: string, options?: LineOptions): void {
+    if (!this.quiet) this.#printLine(this.#streams.stderr, text, options);
   }
 
   /**
    * Prints the command's result, such as a table. With `--json`, the events are the result, and
    * this text goes to stderr.
    */
-  result(text: string): void {
-    if (!(this.json && this.quiet)) this.#printLine(this.#textStream, text);
+  result(text: string, options?: LineOptions): void {
+    if (!(this.json && this.quiet)) this.#printLine(this.#textStream, text, options);
   }
 
   /** Prints to stdout unchanged, for byte-exact output. */
@@ -309,7 +318,7 @@ export class Terminal {
       if (isQuestionShown) this.#printLine(this.#textStream, question);
       return await this.nextLine(signal);
     }
-    if (isQuestionShown) this.#emit(this.#textStream, `${question} `);
+    if (isQuestionShown) this.#emit(this.#textStream, `${this.#wrap(this.#textStream, question)} `);
     const answer = await this.nextLine(signal);
     // The terminal echoes a typed line, but not a script's answer or the end of the input.
     if (isQuestionShown && (!isStdinTerminal || answer === null)) {
@@ -374,14 +383,25 @@ export class Terminal {
   #printProblem(level: "warn" | "error", text: string): void {
     const { stderr } = this.#streams;
     const line = redactCredentials(oneLine(text));
-    if (this.#isJsonLog(stderr)) return this.#printLine(stderr, line, level);
+    if (this.#isJsonLog(stderr)) return this.#printLine(stderr, line, { level });
     const prefix = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
     this.#printLine(stderr, `${prefix} ${level === "warn" ? "warning: " : ""}${line}`);
   }
 
   /** Prints a line, as a JSON record if the stream is a log. */
-  #printLine(stream: ByteSink & MaybeTerminal, text: string, level: Level = "info"): void {
-    this.#emit(stream, `${this.#isJsonLog(stream) ? this.#formatLogRecord(level, text) : text}\n`);
+  #printLine(
+    stream: ByteSink & MaybeTerminal,
+    text: string,
+    { level = "info", isVerbatim = false }: LineOptions & { readonly level?: Level } = {},
+  ): void {
+    if (this.#isJsonLog(stream)) text = this.#formatLogRecord(level, text);
+    else if (!isVerbatim) text = this.#wrap(stream, text);
+    this.#emit(stream, `${text}\n`);
+  }
+
+  #wrap(stream: ByteSink, text: string): string {
+    if (!this.#wraps || !this.#output.isTerminal(stream)) return text;
+    return wrapSentences(text, 0, this.#streams.columns?.() || DEFAULT_WIDTH);
   }
 
   /** Whether the stream carries JSON log records. */
@@ -454,7 +474,7 @@ export class Terminal {
     if (isJsonOutput) {
       this.#emit(stream, `${JSON.stringify({ event: "omitted", lines: lineCount })}\n`);
       this.warn(note); // A program that picks out the events it knows would never notice.
-    } else this.#printLine(stream, `[${note}]`, "warn");
+    } else this.#printLine(stream, `[${note}]`, { level: "warn" });
   }
 }
 

@@ -11,16 +11,40 @@ const MAX_INPUT_ROWS = 6;
 // deno-lint-ignore no-control-regex
 const CONTROL = /[\u0000-\u001f\u007f]/g;
 
+/** Quoted text. An apostrophe within a word is no quote. */
+const QUOTED = /(?<!\w)(?:'[^']*'|"(?:[^"\\]|\\.)*"|`[^`]*`)(?!\w)/;
+/** A program that messages tell users to run, or any word before a short option, as in `ssh -N`. */
+const PROGRAM =
+  /(?<![\w-]|of )(?:(?:mpcomm|sudo|kill|taskkill|chmod|ssh-add|cd) |[\w-]+ -[a-zA-Z])/;
+/** A command extends to the end of its clause. */
+const COMMAND = RegExp(`${PROGRAM.source}(?:${QUOTED.source}|(?![,;:.] ).)*`);
+/** An option and the space before its value, or a space in the name of a folder within a path. */
+const ARGUMENT = /--[\w-]+ |(?<=[/\\][^/\\,;:]{1,30}) (?=[^/\\,;:]{0,30}[^ ][/\\])/;
+
+const WORD = /( *)([^ ]+)/g;
+/** A word, or several that a user may copy together. */
+const PHRASE = RegExp(`( *)((?:${QUOTED.source}|${COMMAND.source}|${ARGUMENT.source}|[^ ])+)`, "g");
+
+/**
+ * Wraps the sentences of a text, but never within a command, a path or quotes. A line with two
+ * spaces in a row is already laid out, like a table or an indented command, and stays as it is.
+ */
+export function wrapSentences(text: string, indent: number, columns: number): string {
+  return text.split("\n")
+    .map((line) => line.includes("  ") ? line : wrapWords(line, indent, columns, PHRASE))
+    .join("\n");
+}
+
 /**
  * Wraps printable text between words. A word longer than a line stays whole, so that it can still
  * be copied.
  *
  * @param indent The indentation of each line. The caller must indent the first line itself.
  */
-export function wrapWords(text: string, indent: number, columns: number): string {
+export function wrapWords(text: string, indent: number, columns: number, unit = WORD): string {
   if (columns < MIN_WRAP_COLUMNS || indent + displayWidth(text) <= columns) return text;
   let column = indent;
-  return text.replace(/ +$/, "").replace(/( *)([^ ]+)/g, (part, blanks, word, offset) => {
+  return text.replace(/ +$/, "").replace(unit, (part, blanks, word, offset) => {
     const width = displayWidth(word);
     const isFirst = offset === 0 && blanks === "";
     if (isFirst || column + blanks.length + width <= columns) {

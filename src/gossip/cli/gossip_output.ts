@@ -84,22 +84,24 @@ export class GossipOutput extends SessionOutput {
     });
     const upNames = peers.filter(isUp).map(({ name }) => name);
     const downNames = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
-    this.#printLine(`Up: ${nameList([this.self, ...upNames])}`);
-    if (downNames.length > 0) this.#printLine(`Down: ${nameList(downNames)}`);
+    this.terminal.result(`Up: ${nameList([this.self, ...upNames])}`);
+    if (downNames.length > 0) this.terminal.result(`Down: ${nameList(downNames)}`);
     if (neighbors !== null) {
-      this.#printLine(`Neighbors: ${neighbors.length === 0 ? "none" : nameList(neighbors)}`);
+      this.terminal.result(`Neighbors: ${neighbors.length === 0 ? "none" : nameList(neighbors)}`);
     }
     if (unansweredContacts.length > 0) {
-      this.#printLine(`No answer: ${formatContacts(unansweredContacts)}`);
+      this.terminal.result(`No answer: ${formatContacts(unansweredContacts)}`);
     }
     const refusalsText = describeRefusals(refused);
-    if (refusalsText !== null) this.#printLine(`Messages ${refusalsText}`);
-    this.#printLine(`Rumors stored: ${storedCount} (${hot} still spreading)`);
-    for (const line of describeSummary(summarize(report))) this.#printLine(line);
+    if (refusalsText !== null) this.terminal.result(`Messages ${refusalsText}`);
+    this.terminal.result(`Rumors stored: ${storedCount} (${hot} still spreading)`);
+    for (const line of describeSummary(summarize(report))) this.terminal.result(line);
     const unsentNote = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
     const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
-    this.#printLine(`Messages sent: ${messagesSent} (${bytes} bytes)${unsentNote}${malformedNote}`);
-    this.#printLine(`UDP: ${describeUdp(udp)}`);
+    this.terminal.result(
+      `Messages sent: ${messagesSent} (${bytes} bytes)${unsentNote}${malformedNote}`,
+    );
+    this.terminal.result(`UDP: ${describeUdp(udp)}`);
   }
 
   /** Prints the final summary. People get the measures from `status`. */
@@ -114,17 +116,14 @@ export class GossipOutput extends SessionOutput {
     this.colors.assign([origin]);
     const line = this.formatChatLine(origin, this.#truncate(rumor.text));
     const mark = isEarlier ? this.terminal.dim("Earlier, ") : "";
-    this.terminal.result(`${mark}${line} ${this.terminal.dim(`(hops ${hops})`)}`);
+    this.terminal.result(`${mark}${line} ${this.terminal.dim(`(hops ${hops})`)}`, {
+      isVerbatim: true,
+    });
   }
 
   #truncate(text: string): string {
     if (!this.interactive || text.length <= MAX_DISPLAY_LENGTH) return text;
     return `${text.slice(0, MAX_DISPLAY_LENGTH).toWellFormed()}… (${text.length} characters)`;
-  }
-
-  /** Prints one line of a command's response. */
-  #printLine(text: string): void {
-    this.terminal.result(this.wrap(text));
   }
 }
 

@@ -71,7 +71,7 @@ function printMessage(path: string, position: number, terminal: Terminal): numbe
     ["call ID", callId ?? "none"],
     [key, value],
   ];
-  terminal.result(fields.map(formatField).map(escapeControls).join("\n"));
+  terminal.result(fields.map(formatField).map(escapeControls).join("\n"), { isVerbatim: true });
   return EXIT_SUCCESS;
 }
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { stripVTControlCharacters } from "node:util";
 import { runProgram } from "../../../src/app/cli/program.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { ioTest } from "../../permissions.ts";
@@ -40,6 +41,17 @@ ioTest("every error is one line without a stack", async () => {
     const streams = new FakeStreams();
     assert.equal(await runProgram(TABLE, [command], streams), code);
     assert.deepEqual([streams.out, streams.err], ["", `${line}\n`]);
+  }
+});
+
+ioTest("on a terminal an error is wrapped at spaces, except with --json", async () => {
+  for (const [options, separator] of [[[], "\n"], [["--json"], " "]] as const) {
+    const streams = Object.assign(new FakeStreams(["stderr"]), { columns: () => 40 });
+    await runProgram(TABLE, ["failure", ...options], streams);
+    assert.equal(
+      stripVTControlCharacters(streams.err),
+      `mpcomm failure: Port 5678 is in use on${separator}this machine\n`,
+    );
   }
 });
 

@@ -244,3 +244,12 @@ ioTest("docs/reference/json.md has all events of a chat, with their fields", asy
     }
   }
 });
+
+Deno.test("with piped input, a terminal shows a long chat line as it was sent", () => {
+  const streams = new FakeStreams(["stdout", "stderr"]);
+  using output = new ChatOutput(new Terminal({ command: "mpcomm chat", streams }), "alice");
+  const text = "a long line ".repeat(10).trimEnd();
+  output.report({ type: "earlier", sender: "bob", seq: 1, text });
+  output.report({ type: "deliver", sender: "bob", seq: 2, text });
+  assert.equal(streams.screen, `Earlier, bob: ${text}\nbob: ${text}\n`);
+});

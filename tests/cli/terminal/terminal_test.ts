@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { stripVTControlCharacters } from "node:util";
 import { Terminal, type TerminalOptions } from "../../../src/cli/terminal/terminal.ts";
+import { displayWidth } from "../../../src/text/display_width.ts";
 import { FakeStreams } from "../fake_streams.ts";
 
 const ALL = ["stdin", "stdout", "stderr"] as const;
@@ -45,6 +47,38 @@ for (
     assert.deepEqual([streams.out, streams.err], [out, err]);
   });
 }
+
+const LONG = "a sentence 日本語 ".repeat(9).trimEnd();
+
+Deno.test("a terminal gets sentences wrapped by display width, in which colors don't count", () => {
+  for (const method of ["print", "notice", "result", "request", "warn", "error", "ask"] as const) {
+    const [plain, colored] = [false, true].map((color) => {
+      const { streams, terminal } = terminalOn(ALL, { command: "mpcomm peer", color });
+      terminal[method](LONG);
+      return streams.screen.trimEnd();
+    });
+    const rows = plain.split("\n");
+    assert.ok(rows.join(" ").endsWith(LONG), method);
+    for (const row of rows) assert.ok(displayWidth(row) <= 80, row);
+    for (const row of rows.slice(0, -1)) assert.ok(displayWidth(row) > 70, row);
+    assert.equal(stripVTControlCharacters(colored), plain, method);
+  }
+});
+
+Deno.test("pipes, --json and users' own text aren't wrapped", () => {
+  const piped = terminalOn(["stderr"]);
+  piped.terminal.print(LONG);
+  piped.terminal.notice(LONG);
+  assert.equal(piped.streams.out, `${LONG}\n`);
+  assert.notEqual(piped.streams.err, `${LONG}\n`);
+  for (const method of ["print", "notice", "result"] as const) {
+    for (const json of [false, true]) {
+      const { streams, terminal } = terminalOn(ALL, { json });
+      terminal[method](LONG, { isVerbatim: !json });
+      assert.equal(streams.screen, `${LONG}\n`);
+    }
+  }
+});
 
 /** What a log collector gets, without the times. */
 function recordsIn({ err }: FakeStreams): unknown[] {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { nameList } from "../../../src/cli/quote.ts";
 import { NameColors } from "../../../src/cli/terminal/name_colors.ts";
-import { layOutInput, wrapWords } from "../../../src/cli/terminal/text_layout.ts";
+import { layOutInput, wrapSentences, wrapWords } from "../../../src/cli/terminal/text_layout.ts";
 import { displayWidth } from "../../../src/text/display_width.ts";
 
 Deno.test("long lines are broken between words, and nothing is lost", () => {
@@ -20,6 +20,46 @@ Deno.test("long lines are broken between words, and nothing is lost", () => {
     const [first = "", ...others] = wrapped.split("\n");
     for (const row of [" ".repeat(9) + first, ...others]) assert.ok(displayWidth(row) <= 44, row);
   }));
+});
+
+Deno.test("what a user copies from a sentence stays on one line, wherever it starts", () => {
+  for (
+    const copied of [
+      "mpcomm compare --manager 10.0.0.1:5680 --messages 300 --order none,lamport --seed 12345678",
+      "./mpcomm member recover '/srv/a, b; c'",
+      "kill 12345",
+      "taskkill /PID 12345 /F",
+      "sudo modprobe veth",
+      "ssh -N -L 8080:127.0.0.1:8080 ubuntu@example.com",
+      "ssh-keygen -R example.com -f known_hosts",
+      "netstat -ano | findstr :5680",
+      "'deno task compile'",
+      "`register PORT`",
+      '"the user\'s \\"own\\" words"',
+      "--advertise PUBLIC_ADDRESS:5680",
+      "/Users/Ann Lee/My Course Work/report.html",
+      "C:\\Users\\Ann Lee\\report.html",
+      "http://127.0.0.1:8080/a?b=c",
+    ]
+  ) {
+    for (let wordCount = 0; wordCount < 30; wordCount++) {
+      const text = `it's ${"so ".repeat(wordCount)}use ${copied}, ${"or don't ".repeat(12)}stop`;
+      const wrapped = wrapSentences(text, 0, 80);
+      assert.equal(wrapped.replaceAll("\n", " "), text);
+      assert.ok(wrapped.includes(copied), wrapped);
+      for (const row of wrapped.split("\n")) {
+        assert.ok(row.length <= 80 || row === `${copied},`, row);
+      }
+    }
+  }
+});
+
+Deno.test("tables and indented lines aren't wrapped, but the sentences between them are", () => {
+  const words = "word ".repeat(9).trimEnd();
+  assert.equal(
+    wrapSentences(`name  ${words}\n${words}\n\n  ${words}`, 0, 40),
+    `name  ${words}\n${words.replace(/ word$/, "\nword")}\n\n  ${words}`,
+  );
 });
 
 Deno.test("a line that is typed is laid out in rows, with its cursor", () => {

@@ -21,6 +21,6 @@ export function printScenario(options: TestOptions, terminal: Terminal): number 
     );
   }
   if (terminal.json) terminal.event({ event: "scenario", assignment, text });
-  else terminal.result(text.trimEnd());
+  else terminal.result(text.trimEnd(), { isVerbatim: true });
   return EXIT_SUCCESS;
 }
