@@ -22,6 +22,13 @@ export const PORTS: Mask = [/127\.0\.0\.1:\d+/g, "PORT"];
 /** Times of the day. */
 export const TIMES: Mask = [/\d\d:\d\d:\d\d/g, "HH:MM:SS"];
 
+/** What a terminal of 80 by 24 shows of a command's output, above the shell's next prompt. */
+export function lastScreen(output: string): string {
+  const screen = new Screen(80);
+  screen.write(output);
+  return screen.text.split("\n").slice(-23).join("\n");
+}
+
 /** What a user sees of a process. */
 export class Onlooker {
   readonly #mask: Mask;

@@ -33,7 +33,7 @@ import { explainVerdicts, withCorruption } from "../../multicast/cli/run_verdict
 import { buildRunSummary, type RunResult } from "../../multicast/cli/summarize_run.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { findOverload } from "../../multicast/checkers/overload.ts";
-import { summarizeRuns } from "../../multicast/report/run_summary.ts";
+import { summarizeRuns, summarizeRunsBriefly } from "../../multicast/report/run_summary.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { describeRunSize } from "../../report/model/formats.ts";
@@ -54,7 +54,7 @@ import { delayHint } from "./delay_hint.ts";
 import { readLabProvenance, sendStartSignal } from "./lab_messages.ts";
 import type { LivePage } from "./live_page.ts";
 import { PeerWaiter } from "./peer_waiter.ts";
-import { printResults } from "./print_results.ts";
+import { isBrief, printResults } from "./print_results.ts";
 import { ProgressLine } from "./progress_line.ts";
 import { RunEventPrinter } from "./run_event_printer.ts";
 import { describeProblem, type OutputPaths, roundPaths, SavedRuns } from "./saved_runs.ts";
@@ -292,7 +292,7 @@ class ComparisonServer {
           exitCode = EXIT_FAILURE;
         }
         summaries.push(event);
-        explanations.push(...explainRun(order, comparedRun, event, checkResult));
+        explanations.push(...explainRun(order, comparedRun, event, checkResult, this.#terminal));
         delays = comparedRun.delays;
         this.#groupSize = comparison.size;
         this.#hasAllowedDisorder ||= comparison.size > 1 && !ORDER_TRAITS[order].isTotal;
@@ -361,9 +361,8 @@ class ComparisonServer {
       this.#live?.publishFailure(INTERRUPTED_REASON);
       return;
     }
-    const conclusion = interruptionNotice === null
-      ? summarizeRuns(summaries)
-      : [interruptionNotice];
+    const summarize = isBrief(this.#terminal) ? summarizeRunsBriefly : summarizeRuns;
+    const conclusion = interruptionNotice === null ? summarize(summaries) : [interruptionNotice];
     if (interruptionNotice === null && summaries.every(isEmpty)) {
       for (const line of [...conclusion, ...explanations]) this.#terminal.print(line);
     } else {
@@ -593,6 +592,7 @@ function explainRun(
   { run, digests }: ComparedRun,
   summary: RunSummary,
   checkResult: RunResult,
+  terminal: Terminal,
 ): string[] {
   if ((digests ?? run.journals).size === 0) {
     return [`${order}: nothing can be checked: no process sent its log.`];
@@ -600,7 +600,7 @@ function explainRun(
   if (isEmpty(summary)) {
     return [`${order}: nothing can be checked: the run ended before anything was multicast.`];
   }
-  return explainVerdicts(order, checkResult);
+  return explainVerdicts(order, checkResult, { isBrief: isBrief(terminal) });
 }
 
 /** Says why a run ended before its processes had finished, if it did. */

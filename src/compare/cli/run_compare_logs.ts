@@ -22,7 +22,7 @@ import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts"
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
 import type { CompareLogsOptions } from "./compare_options.ts";
-import { printResults } from "./print_results.ts";
+import { isBrief, printResults } from "./print_results.ts";
 
 /** Checks the logs in a folder, and returns the exit code. */
 export async function runCompareLogs(
@@ -57,7 +57,8 @@ export async function runCompareLogs(
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {
       const { demanded } = event;
-      explanations.push(...explainVerdicts(loggedRun.order, checkResult, { title, demanded }));
+      const wording = { title, demanded, isBrief: isBrief(terminal) && runs.length > 1 };
+      explanations.push(...explainVerdicts(loggedRun.order, checkResult, wording));
       exitCode = Math.max(
         exitCode,
         runExitCode(demanded ?? promised(loggedRun.order), checkResult),

@@ -3,7 +3,7 @@
  * separate process on this machine.
  */
 
-import type { ProcessId } from "../../base/process.ts";
+import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { EXIT_SUCCESS, inputError } from "../../cli/exit_codes.ts";
 import { nameList } from "../../cli/quote.ts";
 import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts";
@@ -29,6 +29,8 @@ import {
 import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 
 const DEFAULT_TOPOLOGY = "aws-2020";
+
+const PLAYGROUND_HINT = "To step through the algorithms in your browser: mpcomm playground";
 
 type LocalLabOptions = ResolvedLabOptions & { readonly topology: string };
 
@@ -75,8 +77,10 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
       },
     );
     if (exitCode === EXIT_SUCCESS && !signals.stop.aborted && !terminal.json) {
-      terminal.print("");
-      terminal.print("To step through the algorithms in your browser: mpcomm playground");
+      // On a screen, only the default experiment is sure to leave a row for the hint.
+      const isDefault = options.order === ORDERS && topologyName === DEFAULT_TOPOLOGY;
+      if (!terminal.isStdoutTerminal) terminal.print(`\n${PLAYGROUND_HINT}`);
+      else if (isDefault) terminal.print(PLAYGROUND_HINT);
     }
     return exitCode;
   } finally {

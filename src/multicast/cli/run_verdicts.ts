@@ -62,14 +62,16 @@ export function withCorruption(
  *
  * Logs of an unknown order get every reason why a property can't be checked.
  *
- * `demanded`, if given, replaces the properties that the order promises.
+ * `demanded`, if given, replaces the properties that the order promises. `isBrief` omits the
+ * violations that the order allows, which the table shows anyway.
  */
 export function explainVerdicts(
   order: string,
   result: RunResult,
-  { title = order, demanded }: {
+  { title = order, demanded, isBrief = false }: {
     readonly title?: string;
     readonly demanded?: readonly Property[] | undefined;
+    readonly isBrief?: boolean;
   } = {},
 ): string[] {
   const sentences: string[] = [];
@@ -81,6 +83,7 @@ export function explainVerdicts(
     if (property === "views" && result.views === null) continue;
     const isPromised = expectedProperties.includes(property);
     const isExplained = isPromised || (order === UNKNOWN_ORDER && property !== "clock");
+    if (isBrief && !isExplained && property !== "clock") continue;
     if (outcome === "violated" && witness !== null) {
       const qualifier = !isPromised
         ? `not ${requirementLabel}`

@@ -35,6 +35,22 @@ export function summarizeRuns(
   ];
 }
 
+/** Returns a summary that fits on a screen below the table, by merging the longest sentences. */
+export function summarizeRunsBriefly(runs: readonly RunSummary[]): string[] {
+  const unordered = runs.filter((run) => runs.length > 1 && run.properties.total === "violated");
+  const regrouped = runs.filter((run) =>
+    run.views !== undefined && run.rounds > 0 && isOrdered(run)
+  );
+  const describe = (group: readonly RunSummary[], outcome: string) =>
+    group.length === 0 ? [] : [`With ${formatList(group.map(formatRunTitle))}, ${outcome}.`];
+  return [
+    ...[...unordered, ...regrouped].flatMap(describeViolations),
+    ...describe(unordered, "the processes disagreed on the order of delivery"),
+    ...describe(regrouped, "the final members delivered the same messages in the same order"),
+    ...summarizeRuns(runs.filter((run) => !unordered.includes(run) && !regrouped.includes(run))),
+  ];
+}
+
 const NOTHING_MULTICAST =
   "Nothing was multicast, so there was nothing to order, and no promise could be broken.";
 

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
-import { runsOf } from "../../cli/processes.ts";
+import { lastScreen, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { RunningProcess, runsOf } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { testWith } from "../../requirements.ts";
 import { ACCEPTED, END, FakePeer, handOver } from "../host/fake_peer.ts";
 import { Group } from "./group.ts";
 
@@ -50,6 +52,22 @@ ioTest("a violated order makes compare exit with code 3", () =>
     // What isn't promised isn't broken.
     assert.equal((await group.compare(...COMPARE, "--order", "fifo")).code, 0);
   }));
+
+testWith("a pseudo-terminal")(
+  "the last screen has the table, and the witness of a broken promise only",
+  () =>
+    withForgedPeers(async ({ address }) => {
+      const args = ["compare", "--manager", address, ...COMPARE, "--order", "lamport,fifo"];
+      await using compare = RunningProcess.start(args, ON_TERMINAL);
+      const { code, stdout } = await compare.end();
+      const screen = lastScreen(stdout);
+      assert.match(screen, /^ +lamport +fifo$/m);
+      assert.match(screen, /^With lamport, a promised property was violated: total order\.$/m);
+      assert.match(screen, /^lamport: total order was violated \(although promised\): process/m);
+      assert.doesNotMatch(stdout, /not promised/);
+      assert.equal(code, 3);
+    }),
+);
 
 ioTest(
   "a witness follows the table, even if a later run is interrupted",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { assertRefused, ProcessTag, runToEnd } from "../../cli/processes.ts";
+import { lastScreen, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { assertRefused, ProcessTag, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -75,3 +76,32 @@ testWith("POSIX files")("a lab reads a secret from a pipe once for all its proce
   assert.deepEqual([code, stderr], [0, ""]);
   assertRefused(await runHere([...words, "--topology", "/dev/stdin"]), 2, /save it to a file/);
 });
+
+for (
+  const [options, header, verdict] of [
+    [
+      "--peers 3 --messages 10",
+      /^ +none +fifo +causal +lamport +sequencer$/m,
+      /^With none.* disagreed .*\nWith .*sequencer, all 3 processes .*\n.*order\.\n.*playground$/m,
+    ],
+    [
+      "--peers 3 --topology lan --crash 2@500ms --restart 2@1s",
+      /^ +lamport$/m,
+      /process 2 crashed[^]*^With lamport, .* the same order\.$/m,
+    ],
+  ] as const
+) {
+  testWith("a pseudo-terminal")(
+    `the last screen of lab ${options} has table and verdict`,
+    async () => {
+      await using lab = RunningProcess.start(["lab", ...options.split(" ")], ON_TERMINAL);
+      const { code, stdout } = await lab.end();
+      // Whether this warning appears depends on the machine's load.
+      const screen = lastScreen(stdout.replace(/^.*The latencies of [^]*?network\..*\r?\n/m, ""));
+      assert.match(screen, header);
+      assert.match(screen, verdict);
+      assert.match(stdout, /\* promised by the order/);
+      assert.equal(code, 0);
+    },
+  );
+}
