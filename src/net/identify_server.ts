@@ -6,10 +6,11 @@
  * that it knows, and other servers reject it in their own way.
  */
 
-import { type Address, formatAddress } from "../base/address.ts";
+import type { Address } from "../base/address.ts";
 import { encodeFrame, FrameReader } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
 import { type Authenticator, remoteReason } from "./authenticator.ts";
+import { describeAddress } from "./named_hosts.ts";
 import { openTcp } from "./tcp_client.ts";
 import { airPlayHint } from "./tcp_errors.ts";
 
@@ -45,9 +46,12 @@ export async function explainWrongServer(
   if (actualServer === null) error.message += airPlayHint(address.port);
   if (actualServer === null || actualServer.includes(expectedKind)) return error;
   const hint = /HTTP|RTSP/.test(actualServer) ? airPlayHint(address.port) : "";
-  return new Error(`No ${expectedKind} at ${formatAddress(address)}, but ${actualServer}${hint}`, {
-    cause: error,
-  });
+  return new Error(
+    `No ${expectedKind} at ${describeAddress(address)}, but ${actualServer}${hint}`,
+    {
+      cause: error,
+    },
+  );
 }
 
 /**

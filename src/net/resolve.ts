@@ -78,6 +78,11 @@ export class Resolver {
     return matchingAddresses;
   }
 
+  /** Returns the result of a name's last successful lookup, without starting another. */
+  lastResolved(name: string): readonly string[] {
+    return this.#cache.get(name) ?? [];
+  }
+
   /** Looks up a name and updates the cache. Resolves to whether the lookup finished in time. */
   async #refresh(name: string, timeoutMs: number): Promise<boolean> {
     let lookup = this.#runningLookups.get(name) ?? this.#queuedLookups.get(name);
@@ -133,6 +138,11 @@ const SYSTEM_RESOLVER = new Resolver(async (name) => {
 /** {@linkcode Resolver.resolve} with the operating system's resolver. */
 export function resolveAll(host: string, options: ResolveOptions = {}): Promise<readonly string[]> {
   return SYSTEM_RESOLVER.resolve(host, options);
+}
+
+/** {@linkcode Resolver.lastResolved} with the operating system's resolver. */
+export function lastResolved(name: string): readonly string[] {
+  return SYSTEM_RESOLVER.lastResolved(name);
 }
 
 /**

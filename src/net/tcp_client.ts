@@ -16,6 +16,9 @@ const ATTEMPT_DELAY_MS = 250;
 /** How long to probe a host's addresses for one that accepts connections. */
 const PROBE_TIMEOUT_MS = 2000;
 
+/** How long the lookup of this machine's own name may delay a connection over loopback. */
+const OWN_LOOKUP_MS = 500;
+
 export interface ConnectOptions extends ConnectionOptions {
   /**
    * The timeout for connecting. Without one, the operating system would try for two minutes.
@@ -59,8 +62,11 @@ export async function openTcp(
   const hostnames = isLocal
     ? [address.host.includes(":") ? "::1" : "127.0.0.1"]
     : [...await resolveAll(address.host, { timeoutMs })];
-  // Without NAT, a server may have bound only the address itself.
-  if (isLocal && isOwnHost(address.host)) hostnames.push(address.host);
+  if (isLocal) {
+    // A server may have bound only the address itself, or the private one that its name stands for.
+    const ips = await resolveAll(address.host, { timeoutMs: OWN_LOOKUP_MS }).catch(() => []);
+    hostnames.push(...ips.filter((ip) => isOwnHost(ip) && !hostnames.includes(ip)));
+  }
   const timeout = new AbortController();
   const timer = setTimeout(
     () => timeout.abort(new DOMException(`no answer within ${timeoutMs} ms`, "TimeoutError")),
@@ -83,6 +89,7 @@ export async function openTcp(
       peerKind,
       address,
       options.peerIsServer,
+      hostnames,
     );
   } finally {
     clearTimeout(timer);

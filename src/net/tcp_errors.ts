@@ -9,6 +9,7 @@ import {
 } from "../base/address.ts";
 import { portHolderHint } from "../os/resource_holder.ts";
 import { RejectedError } from "./authenticator.ts";
+import { describeAddress, privateNameHint } from "./named_hosts.ts";
 import { isBound } from "./overlapping_bind.ts";
 import { isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 
@@ -57,23 +58,30 @@ export function airPlayHint(port: number): string {
  * is the cause.
  *
  * @param peerIsServer Whether users start the peer with `--listen`.
+ * @param ips The IP addresses that were tried.
  */
 export function connectError(
   error: unknown,
   peerKind: string,
   address: Address,
   peerIsServer = false,
+  ips: readonly string[] = [],
 ): Error {
+  const peer = `${peerKind} at ${describeAddress(address, ips)}`;
   if (error instanceof RejectedError) {
-    const message = `The ${peerKind} at ${
-      formatAddress(address)
-    } rejected the connection: ${error.message}`;
-    return new Error(message, { cause: error });
+    return new Error(`The ${peer} rejected the connection: ${error.message}`, { cause: error });
   }
-  const reason = `${shortReason(error)}${connectHint(error, address, peerIsServer)}${
-    hairpinHint(error, address)
-  }`;
-  return new Error(`No ${peerKind} at ${formatAddress(address)} (${reason})`, { cause: error });
+  const nameHint = firewallHint(error, address, ips);
+  const hint = nameHint !== "" && isUnreachable(error)
+    ? `: is TCP port ${address.port} open there?`
+    : connectHint(error, address, peerIsServer) + hairpinHint(error, address);
+  return new Error(`No ${peer} (${shortReason(error)}${hint})${nameHint}`, { cause: error });
+}
+
+/** Returns the {@linkcode privateNameHint} if a firewall may have caused the error; or "". */
+export function firewallHint(error: unknown, { host }: Address, ips?: readonly string[]): string {
+  const mayBeBlocked = error instanceof Deno.errors.ConnectionRefused || isUnreachable(error ?? {});
+  return mayBeBlocked ? privateNameHint(host, ips) : "";
 }
 
 /** Returns a hint that starts with a colon, or "". */

@@ -5,6 +5,7 @@ import type { Millis } from "../base/process.ts";
 import { SILENCE_TICK_MS, type SilenceCause, SilenceDetector } from "../base/silence_detector.ts";
 import type { DatagramSocket } from "./datagram_socket.ts";
 import type { LinkSpec } from "./emulation/link_spec.ts";
+import { describeAddress, privateNameHint } from "./named_hosts.ts";
 import { checkPort } from "./port_check.ts";
 import { resolveAll } from "./resolve.ts";
 
@@ -17,6 +18,8 @@ const MAX_DELAY_MS: Millis = 500;
 
 export interface AwaitedPeer extends Address {
   readonly name: string;
+  /** The host as the user gave it, if `host` is what that has resolved to. */
+  readonly givenHost?: string | undefined;
   /** Whether the process is known to run, so that a refused connection doesn't explain its silence. */
   readonly isStarted?: boolean;
 }
@@ -133,6 +136,15 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
 
 /** Names each possible cause of a peer's silence, with its remedy. */
 export function describeSilence(peer: AwaitedPeer, cause: SilenceCause, self: Address): string {
+  const { name, port, givenHost: host = peer.host } = peer;
+  const silence = `no answer over UDP from ${name} at ${describeAddress({ host, port })}`;
+  const nameHint = privateNameHint(host);
+  if (nameHint !== "") {
+    const causes = cause === "running"
+      ? `although TCP gets through: a firewall blocks UDP, or ${name} lists other addresses`
+      : "nor over TCP: its machine is down, or a firewall blocks both";
+    return `${silence}, ${causes}${nameHint}`;
+  }
   const ownAddress = formatAddress(self);
   const causes = cause === "running"
     ? `although TCP gets through: a firewall blocks UDP, ${peer.name} was started with other ` +
@@ -141,7 +153,7 @@ export function describeSilence(peer: AwaitedPeer, cause: SilenceCause, self: Ad
       describeAddressFault(peer);
   const protocols = cause === "running" ? "UDP" : "TCP and UDP";
   // Stopping comes first, because a rolling change of all addresses can start a second token ring.
-  return `no answer over UDP from ${peer.name} at ${formatAddress(peer)}, ${causes}. ` +
+  return `${silence}, ${causes}. ` +
     `Open ${protocols} port ${peer.port} there, and ${ownAddress} here. If an address is wrong, ` +
     "stop all processes that use it, correct it in every machines file or with --advertise " +
     "(on a cloud, use the public address), and start them again";

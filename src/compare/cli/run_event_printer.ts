@@ -4,6 +4,7 @@ import { type Address, formatAddress, isPrivate } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { isHostName } from "../../net/named_hosts.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import type { GroupRunEvent, ViewChangeEvent } from "../host/run_events.ts";
 
@@ -146,7 +147,11 @@ export class RunEventPrinter {
 
 /** Names the possible causes of silence between peers that the comparison server reaches. */
 function explainSilence(peers: readonly UdpPeer[]): string {
-  const firewall = "a firewall probably admits only TCP. Open these ports for UDP too";
+  // Only the peer knows what a name resolves to in its network.
+  const firewall = peers.some(({ udp }) => isHostName(udp.host))
+    ? "open these ports for UDP, also to private addresses if a name resolves to one there. " +
+      `${peers[0]!.name}'s own warning shows the address`
+    : "a firewall probably admits only TCP. Open these ports for UDP too";
   const remedies = peers.filter(({ udp }) => isPrivate(udp.host))
     .map(({ name, udp }) => `${name} with --advertise PUBLIC_ADDRESS:${udp.port}`);
   if (remedies.length === 0) return firewall;

@@ -6,12 +6,13 @@
  * machines share a router. So the process must first answer a probe with the ID that it registered.
  */
 
-import { DEFAULT_PEER_PORT, formatAddress, isLoopback, isPrivate } from "../../base/address.ts";
+import { DEFAULT_PEER_PORT, isLoopback, isPrivate } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { probeAddress, type ProbeOptions } from "../../manager/host/address_probe.ts";
 import type { Responder } from "../../manager/protocol/address_conflict.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { describeAddress, ipNote, privateNameHint } from "../../net/named_hosts.ts";
 import { connectTcp, connectToAny } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { isUnreachable } from "../../net/tcp_errors.ts";
@@ -125,8 +126,10 @@ function describeFailure({ udp, control, publicHost }: Member): string {
     ? ""
     : `. If it should have port ${DEFAULT_PEER_PORT}, stop the process that has taken that port, ` +
       "and restart the peer";
-  return `it answers neither at ${formatAddress(control)} nor at its public address ` +
-    `${publicHost}. If it is still running, open TCP port ${control.port} and UDP port ` +
+  const hint = privateNameHint(control.host) || privateNameHint(publicHost!);
+  return `it answers neither at ${describeAddress(control)} nor at its public address ` +
+    `${publicHost}${ipNote(publicHost!)}${hint}. ` +
+    `If it is still running, open TCP port ${control.port} and UDP port ` +
     `${udp.port} in its firewall or security group, or forward them on its router${portRemedy}`;
 }
 
@@ -144,7 +147,7 @@ async function connect(
   } catch (error) {
     const { message, cause } = error as Error;
     const mayBeMisaddressed = cause instanceof Error && isUnreachable(cause);
-    const remedy = mayBeMisaddressed
+    const remedy = mayBeMisaddressed && privateNameHint(member.control.host) === ""
       ? `. To correct the address, restart that peer with --advertise PUBLIC_ADDRESS:${member.udp.port}`
       : "";
     return { member, connection: null, failure: message + remedy };

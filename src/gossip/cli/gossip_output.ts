@@ -3,13 +3,14 @@
  * command, and a final summary.
  */
 
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import { plural } from "../../base/plural.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
+import { ipNote } from "../../net/named_hosts.ts";
 import {
   type DeliveredRumor,
   formatRumorId,
@@ -133,7 +134,8 @@ export function isUp({ state }: MemberRecord): boolean {
 
 /** Formats names with their addresses. */
 function formatContacts(contacts: GossipNodeReport["unansweredContacts"]): string {
-  return nameList(contacts.map(({ name, address }) => `${name} (${address})`));
+  const note = (address: string) => ipNote(readAddress(address)?.host ?? "");
+  return nameList(contacts.map(({ name, address }) => `${name} (${address}${note(address)})`));
 }
 
 function rumorToJson(rumor: DeliveredRumor): Readonly<Record<string, unknown>> {

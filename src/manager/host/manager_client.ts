@@ -7,6 +7,7 @@ import {
   RejectedError,
 } from "../../net/authenticator.ts";
 import { explainWrongServer } from "../../net/identify_server.ts";
+import { describeAddress } from "../../net/named_hosts.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import { pause } from "../../os/pause.ts";
@@ -82,7 +83,7 @@ export async function sendManagerRequest(
       ? error
       : new ManagerUnavailableError(message, { cause });
   });
-  const managerLabel = `The manager at ${formatAddress(manager)}`;
+  const managerLabel = `The manager at ${describeAddress(manager)}`;
   const cancel = () => connection.close();
   signal?.addEventListener("abort", cancel);
   try {
@@ -501,12 +502,12 @@ function decodeReply(rawReply: unknown, manager: Address): ManagerReply {
     return decodeManagerReply(rawReply);
   } catch (error) {
     throw new Error(
-      `${formatAddress(manager)} doesn't respond like a manager (${(error as Error).message})`,
+      `${describeAddress(manager)} doesn't respond like a manager (${(error as Error).message})`,
       { cause: error },
     );
   }
 }
 
 function unexpectedReplyError(manager: Address, reply: ManagerReply): Error {
-  return new Error(`${formatAddress(manager)} answered ${reply.type} to a different request`);
+  return new Error(`${describeAddress(manager)} answered ${reply.type} to a different request`);
 }

@@ -10,6 +10,7 @@ import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
+import { describeAddress } from "../../net/named_hosts.ts";
 import type {
   GroupHealth,
   GroupSurvey,
@@ -242,10 +243,17 @@ function probeResultToJson(result: ProbeResult): Record<string, unknown> {
 }
 
 function probeResultToRow(result: ProbeResult): string[] {
-  const nameAndAddress = [escapeControls(result.name), formatAddress(result.address)];
+  const format = result.kind === "answered" ? formatAddress : describeAddress;
+  const nameAndAddress = [escapeControls(result.name), format(result.address)];
   if (result.kind !== "answered") {
     const state = result.kind === "unknown" ? "can't say" : "unreachable";
-    return [...nameAndAddress, state, "-", "-", escapeControls(result.detail)];
+    return [
+      ...nameAndAddress,
+      state,
+      "-",
+      "-",
+      escapeControls(result.detail) + (result.hint ?? ""),
+    ];
   }
   const { state, view, position } = result.status;
   const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];

@@ -1,22 +1,23 @@
 /** Why a client's attempts to reach a coordinator have failed. */
 
-import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
+import { type Address, isLoopback } from "../../base/address.ts";
 import { RejectedError } from "../../net/authenticator.ts";
-import { airPlayHint, shortReason } from "../../net/tcp_errors.ts";
+import { describeAddress } from "../../net/named_hosts.ts";
+import { airPlayHint, firewallHint, shortReason } from "../../net/tcp_errors.ts";
 import type { CoordinatorSelector } from "../protocol/failover.ts";
 
 /** A coordinator was reached but didn't reply. */
 export class NoReplyError extends Error {
   constructor(address: Address, readonly reason: string) {
     const hint = isLoopback(address.host) ? airPlayHint(address.port) : "";
-    super(`No answer from the coordinator at ${formatAddress(address)} (${reason})${hint}`);
+    super(`No answer from the coordinator at ${describeAddress(address)} (${reason})${hint}`);
   }
 }
 
 /** The reply is invalid, so retrying at this address is pointless. */
 export class ProtocolMismatchError extends Error {
   constructor(address: Address, reason: string) {
-    super(`${formatAddress(address)} isn't a coordinator, or runs another version: ${reason}`);
+    super(`${describeAddress(address)} isn't a coordinator, or runs another version: ${reason}`);
   }
 }
 
@@ -47,12 +48,16 @@ export class AttemptErrors {
     if (noLeaderError !== undefined) return noLeaderError;
     const attemptSummaries = this.#addresses.flatMap((address) => {
       const error = this.#errors.get(address);
-      return error === undefined ? [] : [`${formatAddress(address)} (${summarizeError(error)})`];
+      return error === undefined ? [] : [`${describeAddress(address)} (${summarizeError(error)})`];
     });
     const hint = errors.some(({ cause }) => (cause as Error | undefined)?.name === "TimeoutError")
       ? " (a firewall may block the port, or an address is outdated or private to another network)"
       : "";
-    return new Error(`No coordinator answers at ${attemptSummaries.join(", ")}${hint}`);
+    const nameHint = Array.from(
+      this.#errors,
+      ([address, { cause }]) => firewallHint(cause, address),
+    ).find(Boolean);
+    return new Error(`No coordinator answers at ${attemptSummaries.join(", ")}${nameHint ?? hint}`);
   }
 
   add(address: Address, error: Error): void {

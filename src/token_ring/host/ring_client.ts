@@ -1,8 +1,8 @@
 /** The client of a token ring node that runs in another process on this machine. */
 
-import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { explainWrongServer } from "../../net/identify_server.ts";
+import { describeAddress } from "../../net/named_hosts.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { clientHeartbeatIntervalMs } from "../protocol/client_lease.ts";
@@ -212,7 +212,7 @@ function noReplyError(
   { address }: RingNodeAddress,
   reason = closeReason ?? "it is stopping",
 ): Error {
-  return new NoReplyError(`No answer from the node at ${formatAddress(address)} (${reason})`);
+  return new NoReplyError(`No answer from the node at ${describeAddress(address)} (${reason})`);
 }
 
 function unexpectedReplyError(node: RingNodeAddress, reply: RingReply): Error {
@@ -222,7 +222,7 @@ function unexpectedReplyError(node: RingNodeAddress, reply: RingReply): Error {
 }
 
 function protocolError({ address }: RingNodeAddress, reason: string): Error {
-  const formattedAddress = formatAddress(address);
+  const formattedAddress = describeAddress(address);
   return new Error(
     `${formattedAddress} isn't a node of a token ring, or runs another version: ${reason}`,
   );

@@ -68,3 +68,11 @@ Deno.test("processes without a quorum are printed, with the members that they wa
     ["too few are left: the run ends", "no process is left: the run ends"],
   );
 });
+
+Deno.test("silence between named peers isn't blamed only on a closed UDP port", () => {
+  const streams = new FakeStreams();
+  const terminal = new Terminal({ command: "mpcomm", color: false, streams });
+  const [a, b] = ["a", "b"].map((name) => ({ name, udp: { host: `${name}.test`, port: 5680 } }));
+  new RunEventPrinter("fifo", ["a", "b"], terminal).warnAboutSilence(a, [b]);
+  assert.match(streams.err, /from b at b.test:5680: .*private addresses.* a's own warning/);
+});

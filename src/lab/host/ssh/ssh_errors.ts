@@ -9,6 +9,8 @@
  * ```
  */
 
+import { ipNote, privateNameHint } from "../../../net/named_hosts.ts";
+import { resolveAll } from "../../../net/resolve.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import { extractErrorLine } from "../child_output.ts";
 
@@ -78,6 +80,14 @@ export function explainSshError(stderr: string): string | null {
   }
   const causes = text.split("\n").filter((line) => !FOLLOW_UP_ERROR_PATTERN.test(line)).join("\n");
   return (extractErrorLine(causes) ?? extractErrorLine(text))?.replace(/^ssh: /, "") ?? null;
+}
+
+/** If ssh couldn't connect to a host name, adds what the name resolves to. */
+export async function withResolvedHost(reason: string): Promise<string> {
+  const [, host, rest] = /^connect to host (\S+)( port .*)/.exec(reason) ?? [];
+  if (host === undefined) return reason;
+  const ips = await resolveAll(host).catch(() => []);
+  return `connect to host ${host}${ipNote(host, ips)}${rest}${privateNameHint(host, ips)}`;
 }
 
 /** Returns whether the error could come from a machine that is still booting. */

@@ -14,7 +14,7 @@ import { startProgram } from "../../../os/subprocess.ts";
 import { extractErrorLine, readLines, readTail } from "../child_output.ts";
 import { closeInput, signalChild, waitOrKill } from "../launcher.ts";
 import { remoteCommand } from "./ssh_args.ts";
-import { explainSshError, SSH_ERROR_EXIT_CODE } from "./ssh_errors.ts";
+import { explainSshError, SSH_ERROR_EXIT_CODE, withResolvedHost } from "./ssh_errors.ts";
 import { SshPorts } from "./ssh_ports.ts";
 
 export interface SshOptions {
@@ -254,7 +254,7 @@ export class SshHost {
     const stderr = await this.#masterStderr;
     const { code } = await this.#master.status;
     if (system !== undefined || code === SSH_ERROR_EXIT_CODE && stderr !== "") {
-      throw new Error(explainSshError(stderr) ?? CONNECTION_LOST_ERROR);
+      throw new Error(await withResolvedHost(explainSshError(stderr) ?? CONNECTION_LOST_ERROR));
     }
     // Cloud images, and accounts without a shell, print the reason as a login banner.
     const message = banner || extractErrorLine(stderr);

@@ -6,7 +6,7 @@
  * continue without waiting for it.
  */
 
-import { type Address, formatAddress } from "../../../base/address.ts";
+import type { Address } from "../../../base/address.ts";
 import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
@@ -31,8 +31,9 @@ import { requireVerifiableAddress } from "../../../net/bind.ts";
 import type { DatagramHandler, DatagramSocket } from "../../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../../net/emulation/link_spec.ts";
+import { describeAddress } from "../../../net/named_hosts.ts";
 import type { TcpConnection } from "../../../net/tcp_connection.ts";
-import { shortReason } from "../../../net/tcp_errors.ts";
+import { firewallHint, shortReason } from "../../../net/tcp_errors.ts";
 import type { SocketOptions } from "../../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, UdpMonitor } from "../../../net/udp_monitor.ts";
 import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
@@ -371,9 +372,10 @@ export class DurableHost implements DatagramHandler {
         performance.now() - this.#failingSince >= FETCH_WARNING_MS && !this.isClosed &&
         (this.#group!.view === null || this.#group!.isLearner)
       ) {
-        const reason = shortReason((error as Error).cause ?? error);
+        const cause = (error as Error).cause ?? error;
+        const reason = shortReason(cause) + firewallHint(cause, address);
         this.#group!.warn(
-          `can't catch up from ${provider.name} at ${formatAddress(address)} (TCP): ${reason}`,
+          `can't catch up from ${provider.name} at ${describeAddress(address)} (TCP): ${reason}`,
         );
       }
     }
