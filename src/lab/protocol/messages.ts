@@ -17,6 +17,8 @@ export interface NetworkPath {
   readonly transport: Transport;
   /** The address that `from` uses to reach `to`. */
   readonly address: Address;
+  /** What the address's host resolves to on `from`, once its probe has reported that. */
+  readonly ip?: string;
 }
 
 /**
@@ -48,6 +50,8 @@ export type PathOutcome =
 export interface PathUpdate {
   /** The outcomes of the probe's attempts to connect or send. */
   readonly ends?: readonly (readonly [path: number, outcome: PathOutcome])[];
+  /** The IP addresses that the probe tries. */
+  readonly resolved?: readonly (readonly [path: number, ip: string])[];
   /** The datagrams that the probe received. */
   readonly arrived?: readonly (readonly [path: number, isLarge: boolean])[];
   /** The number of send rounds that the probe has completed so far. */

@@ -3,12 +3,12 @@
 import type { NetworkPath, PathOutcome, PathUpdate } from "./messages.ts";
 
 export class PathResults {
-  readonly #paths: readonly NetworkPath[];
+  readonly #paths: NetworkPath[];
   readonly #outcomes: PathOutcome[];
   #finalCount = 0;
 
   constructor(paths: readonly NetworkPath[]) {
-    this.#paths = paths;
+    this.#paths = [...paths];
     this.#outcomes = paths.map(() => "closed");
   }
 
@@ -26,7 +26,11 @@ export class PathResults {
   }
 
   /** Applies a host's update, and returns whether it changed any outcome. */
-  apply(hostIndex: number, { ends = [], arrived = [] }: PathUpdate): boolean {
+  apply(hostIndex: number, { ends = [], arrived = [], resolved = [] }: PathUpdate): boolean {
+    for (const [pathIndex, ip] of resolved) {
+      const path = this.#paths[pathIndex];
+      if (path?.from === hostIndex) this.#paths[pathIndex] = { ...path, ip };
+    }
     let hasChanged = false;
     for (const [pathIndex, outcome] of ends) {
       if (this.#paths[pathIndex]?.from === hostIndex) {

@@ -1,8 +1,9 @@
 /** Lists the network paths that an inventory needs, and explains how to fix the paths that fail. */
 
-import { type Address, wildcardHostFor } from "../../../base/address.ts";
+import { type Address, isPrivate, wildcardHostFor } from "../../../base/address.ts";
 import { nameList } from "../../../cli/quote.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { isHostName, PRIVATE_RULE } from "../../../net/named_hosts.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { NetworkPath, PathOutcome, Transport } from "../../protocol/messages.ts";
 import { type Inventory, type InventoryHost, stripUser } from "../inventory/inventory_file.ts";
@@ -91,10 +92,12 @@ export function findFaults(
           isFromAllSources,
           from: new Set<number>(),
           to: new Set<number>(),
+          paths: [],
         };
       });
       for (const source of from) merged.from.add(source);
       merged.to.add(path.to);
+      merged.paths.push(...pathsToTarget.map(([failedPath]) => failedPath));
     }
   }
   return Array.from(groups.values(), ({ fault, path, isFromAllSources, ...group }) => {
@@ -102,7 +105,8 @@ export function findFaults(
     const to = Array.from(group.to, (index) => hosts[index]!);
     const { transport, address: { port } } = path;
     const details = { fault, transport, port, from, to };
-    return { ...details, text: describeFault(details, isFromAllSources) };
+    const text = describeFault(details, isFromAllSources) + describeNames(group.paths, fault);
+    return { ...details, text };
   });
 }
 
@@ -114,6 +118,7 @@ interface FaultGroup extends Pick<NetworkFault, "fault"> {
   readonly isFromAllSources: boolean;
   readonly from: Set<number>;
   readonly to: Set<number>;
+  readonly paths: NetworkPath[];
 }
 
 function targetPortKey({ transport, address: { port }, to }: NetworkPath): string {
@@ -157,6 +162,16 @@ function describeFault(
       return `${portLabel} at ${addresses} belongs to something else, as seen from ${sources}: correct ` +
         `address= of ${targets}`;
   }
+}
+
+/** Returns a sentence to append that says what the paths' host names resolved to, or "". */
+function describeNames(paths: readonly NetworkPath[], fault: NetworkFault["fault"]): string {
+  const named = paths.filter(({ address, ip }) => isHostName(address.host) && ip !== undefined);
+  if (named.length === 0) return "";
+  const results = new Set(named.map(({ address, ip }) => `${address.host} resolves to ${ip}`));
+  const isBlocked = fault !== "small" && fault !== "elsewhere";
+  const hint = isBlocked && named.some(({ ip }) => isPrivate(ip!)) ? `, so ${PRIVATE_RULE}` : "";
+  return `; ${nameList([...results])}${hint}`;
 }
 
 /** Formats a host's name, adding its address if the two differ. */

@@ -214,6 +214,7 @@ class ProbeProcess {
     let connection: Deno.TcpConn;
     try {
       const hostname = await resolveHost(host);
+      this.#reportResolved(path, host, hostname);
       connection = await Deno.connect({ hostname, port, signal: this.#stopSignal });
     } catch (error) {
       return this.#recordOutcome(path, classifyError(error));
@@ -236,6 +237,7 @@ class ProbeProcess {
     await Promise.all(targets.map(async (target) => {
       try {
         const hostname = await resolveHost(target.host, { family });
+        this.#reportResolved(target.path, target.host, hostname);
         const address = { transport: "udp", hostname, port: target.port } as const;
         addresses.set(target, address);
         if (target.isServed) this.#deployedPathsByAddress.set(addressKey(address), target.path);
@@ -285,6 +287,12 @@ class ProbeProcess {
         this.#scheduleReport();
       }
     }
+  }
+
+  #reportResolved(path: number, host: string, ip: string): void {
+    if (ip === host || this.#stopSignal.aborted) return;
+    const update: ProbeUpdate = { resolved: [[path, ip]], rounds: this.#roundCount };
+    this.#print(JSON.stringify(update));
   }
 
   #recordOutcome(path: number, outcome: PathOutcome): void {

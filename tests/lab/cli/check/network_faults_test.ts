@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { findFaults, requiredPaths } from "../../../../src/lab/cli/check/network_faults.ts";
 import { parseInventory } from "../../../../src/lab/cli/inventory/inventory_file.ts";
 import type { NetworkPath, PathOutcome } from "../../../../src/lab/protocol/messages.ts";
+import { PathResults } from "../../../../src/lab/protocol/path_results.ts";
 
 const INVENTORY = await parseInventory(
   `ann@192.0.2.1 us manager,compare,peer
@@ -53,4 +54,21 @@ Deno.test("an unresolvable name is a fault of the inventory, regardless of the p
   assert.deepEqual(said((path) => />2/.test(path) ? "unknown" : undefined), [
     "all other hosts can't look up tokyo.test: write address=ADDR on the line of tokyo",
   ]);
+});
+
+Deno.test("a fault says what the target's name resolved to on the hosts that failed", () => {
+  const describe = (outcome: PathOutcome, ip: string) => {
+    const paths = requiredPaths(INVENTORY, hosts);
+    const results = new PathResults(paths);
+    const index = paths.findIndex(({ to, transport }) => to === 2 && transport === "tcp");
+    results.apply(0, { resolved: [[index, ip]], ends: [[index, outcome]] });
+    return findFaults(hosts, [results.outcomes[index]])[0].text;
+  };
+  assert.equal(
+    describe("closed", "172.31.1.5"),
+    "5690/tcp is closed: open it on tokyo (tokyo.test) for ann@192.0.2.1; tokyo.test resolves to " +
+      "172.31.1.5, so the firewall must admit private addresses too",
+  );
+  assert.match(describe("closed", "192.0.2.3"), /tokyo.test resolves to 192.0.2.3$/);
+  assert.match(describe("elsewhere", "172.31.1.5"), /tokyo.test resolves to 172.31.1.5$/);
 });
