@@ -32,7 +32,8 @@ write_files:
   - path: /etc/nftables.conf
     content: |
       #!/usr/sbin/nft -f
-      # The ports are open to these machines alone, ssh to all.
+      # The ports are open to these machines alone, ssh to all. If machines.txt has public DNS
+      # names, list each machine's public and private address.
       define machines = { 10.0.0.11, 10.0.0.12, 10.0.0.13 }
       # By IPv6; ::1 stands for none.
       define machines6 = { ::1 }

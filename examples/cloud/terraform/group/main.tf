@@ -66,6 +66,7 @@ locals {
   }
 
   # What each role is reached at, and by whom. A host may be among those, through its own public address.
+  # Public addresses suffice: each host has a VPC of its own, so the others' names resolve to them.
   services = {
     manager = [{ name = "manager", protocol = "tcp", port = var.manager_port, from = local.hosts }]
     peer = [

@@ -147,7 +147,8 @@ export const blocks = [
     [
       "ports",
       "Open the manager's TCP port to all members, each peer's UDP port to the others, and the TCP " +
-      "port with the same number to them and to compare.",
+      "port with the same number to them and to compare. On a cloud, admit their private addresses " +
+      "too: a VM's public DNS name resolves to one inside its network.",
     ],
     ["user", "Run it as a separate user, not as root: it needs no privileged port."],
     [
