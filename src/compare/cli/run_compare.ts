@@ -35,6 +35,7 @@ import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { findOverload } from "../../multicast/checkers/overload.ts";
 import { summarizeRuns, summarizeRunsBriefly } from "../../multicast/report/run_summary.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { ipNote, privateNameHint } from "../../net/named_hosts.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { describeRunSize } from "../../report/model/formats.ts";
 import type { RunSummary } from "../../report/run_event.ts";
@@ -327,9 +328,11 @@ class ComparisonServer {
       if (failure !== undefined) {
         this.#terminal.error(`process ${process} (${name}) can't be reached: ${failure}`);
       } else if (host !== udp.host && !isInternal(host)) {
+        const hint = privateNameHint(host) ||
+          ". If it has an outdated --advertise, omit that option";
         this.#terminal.warn(
-          `${name} doesn't answer at ${host}, so the run uses ${udp.host}, where the manager ` +
-            "sees it. If it has an outdated --advertise, omit that option",
+          `${name} doesn't answer at ${host}${ipNote(host)}, so the run uses ${udp.host}, where ` +
+            `the manager sees it${hint}`,
         );
       }
     }

@@ -21,8 +21,9 @@ import {
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress, chooseListenAddress } from "../../net/bind.ts";
+import { describeAddress, PRIVATE_RULE } from "../../net/named_hosts.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
-import { isIP, resolveAll } from "../../net/resolve.ts";
+import { isIP, lastResolved, resolveAll } from "../../net/resolve.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import { pause } from "../../os/pause.ts";
@@ -392,6 +393,10 @@ export class DeliveryRoute {
   }
 
   #describeBlocked(registeredAddress: Address): string {
+    if (lastResolved(registeredAddress.host).some(isPrivate)) {
+      return `the coordinator can't connect to ${describeAddress(registeredAddress)}: that name ` +
+        `resolves to a private address here, and ${PRIVATE_RULE}`;
+    }
     const cause = this.#context.options.advertise?.host === registeredAddress.host
       ? "because of a firewall or because --advertise isn't this machine's current public address"
       : "probably because of NAT or a firewall";

@@ -370,6 +370,7 @@ export class PeerHost implements DatagramHandler {
           failureTimeoutMs,
           self,
           members,
+          givenHosts: start.members.map(({ udp }) => udp.host),
           links,
           loopbackBytes,
           liveness,
