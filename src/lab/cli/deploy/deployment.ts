@@ -287,7 +287,7 @@ export class Deployment {
       const text = result.status === "fulfilled" ? result.value : result.reason.message;
       for (const line of text.trimEnd().split("\n")) {
         this.#terminal.event({ event: eventName, host, text: line });
-        this.#terminal.result(`${host}: ${line}`);
+        this.#terminal.result(`${host}: ${line}`, { isVerbatim: true });
       }
     }
     return results.every(({ status }) => status === "fulfilled") ? 0 : EXIT_FAILURE;
