@@ -370,6 +370,7 @@ import "./net/emulation/link_spec_test.ts";
 import "./net/emulation/topology_test.ts";
 import "./net/encrypted_stream_test.ts";
 import "./net/metrics_server_test.ts";
+import "./net/named_hosts_test.ts";
 import "./net/own_addresses_test.ts";
 import "./net/port_check_test.ts";
 import "./net/relay_frames_test.ts";
@@ -651,6 +652,7 @@ import "./waiter_test.ts";
 /** @import {} from "./cloud/deploy_sh_test.ts" */
 /** @import {} from "./cloud/deploy_systemd_test.ts" */
 /** @import {} from "./cloud/deploy_test.ts" */
+/** @import {} from "./cloud/dns_names_test.ts" */
 /** @import {} from "./cloud/lab_away_test.ts" */
 /** @import {} from "./cloud/lab_inventory_test.ts" */
 /** @import {} from "./cloud/nat_test.ts" */

@@ -62,6 +62,7 @@ export const NOT_RUN: readonly Exception[] = [
   { start: "examples/cloud/assignments.sh", reason: "the same" },
   { start: "./deploy.sh", reason: "the same" },
   { start: "ssh-add ", reason: "the same" },
+  { start: "ssh -t ubuntu@203.0.113.10 tmux ", reason: "the same" },
   { start: "scp ubuntu@203.0.113.10:mpcomm-deploy/", reason: "the same" },
   { start: "mpcomm manager list --manager 203.0.113.10:5678", reason: "the same" },
 ];

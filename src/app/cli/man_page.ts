@@ -115,6 +115,7 @@ const FILES: readonly TermDefinition[] = [
     "~/.local/state/mpcomm/tokenring/RING-NAME.json",
     "The vote of a node of a token ring. It must survive restarts.",
   ],
+  ["~/.local/state/mpcomm/assignments/", "The steps that deploy install has printed."],
   ["~/mpcomm-playground.html", "The playground, unless --out names another file."],
   [
     "~/.cache/mpcomm/",

@@ -136,7 +136,11 @@ async function drainOutput(
  *
  * @returns The exit code: 2 for a {@linkcode UsageError}, 1 for any other error.
  */
-async function reportError(error: unknown, args: readonly string[], options: TerminalOptions): Promise<number> {
+async function reportError(
+  error: unknown,
+  args: readonly string[],
+  options: TerminalOptions,
+): Promise<number> {
   const terminal = createTerminal({ ...options, color: !Deno.noColor }, args);
   const message = error instanceof Error ? error.message || error.name : String(error);
   const { portInUseHint } = await import("../../net/tcp_errors.ts"); // Kept out of the start-up.

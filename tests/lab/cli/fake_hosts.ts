@@ -80,6 +80,7 @@ export class FakeHosts implements AsyncDisposable {
       PATH: `${folder}/bin:${Deno.env.get("PATH")}`,
       FAKE_HOSTS: `${folder}/hosts`,
       TMPDIR: `${folder}/tmp`,
+      XDG_STATE_HOME: `${folder}/state`,
       ...this.tag.env,
     };
     const release = `${folder}/release`;
