@@ -8,11 +8,7 @@
  * # deregistered
  * # restored: the store lost all messages after SEQ, at least up to SEQ
  * # deleted: the store lost messages SEQ to SEQ
- * # replaced: another store begins; later messages of the earlier one won't come
  * ```
- *
- * The last one means that the store was replaced, so no more messages will arrive from the old
- * store.
  *
  * A checkpoint repeats the state that the lines before it imply, so any reader may ignore it. It is
  * a single line, so that a crash can't leave a part of that state:
@@ -35,8 +31,6 @@ const RESTORED_PATTERN =
 const DELETED_PATTERN = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
 const CHECKPOINT_PATTERN =
   /^# checkpoint (\S+) after (\d{1,15}) for (\S+)(?: at (\d{1,16}))?(?: epochs((?: [!-~]{1,24}@\d{1,15}){0,128}))? (member|deregistered)$/;
-const REPLACED_LINE =
-  "# replaced: another store begins; later messages of the earlier one won't come";
 
 /** Formats a marker, including the line break. */
 export function formatMarkerLine(marker: LogMarker): string {
@@ -47,8 +41,6 @@ export function formatMarkerLine(marker: LogMarker): string {
       return `# epochs${formatEpochs(marker.epochs)}\n`;
     case "deregistered":
       return "# deregistered\n";
-    case "replaced":
-      return `${REPLACED_LINE}\n`;
     case "restored": {
       const upToClause = marker.upTo > marker.after ? `, at least up to ${marker.upTo}` : "";
       return `# restored: the store lost all messages after ${marker.after}${upToClause}\n`;
@@ -64,7 +56,6 @@ export function formatMarkerLine(marker: LogMarker): string {
  */
 export function parseMarkerLine(line: string): LogMarker | null {
   if (line === "# deregistered") return { type: "deregistered" };
-  if (line === REPLACED_LINE) return { type: "replaced" };
   let match: RegExpExecArray | null;
   if ((match = STORE_PATTERN.exec(line)) !== null) {
     return { type: "store", store: match[1]!, after: Number(match[2]), id: match[3]! };

@@ -11,8 +11,8 @@
  * Both markers are also required by the end of the run, if the member is online then. A participant
  * can't detect a restore that was never recorded and that lost nothing in its log. A message that a
  * restore has lost and that the log has marked as lost may appear again: its sender may resend it,
- * or a later backup may bring it back. A `replaced` marker is accepted instead of `restored` only
- * if the store has lost everything, including its name.
+ * or a later backup may bring it back. A `store` marker with an unrelated name is accepted instead
+ * of `restored` only if the store has lost everything, including its name.
  */
 
 import type {
@@ -46,12 +46,12 @@ class LogChecker {
   readonly #isMarkedLost = new Map<StoredEvent, boolean>();
   #store: string | null = null;
   /**
-   * The event indexes of the log's first `store` marker, and of its latest `restored` or `replaced`
-   * marker.
+   * The event indexes of the log's first `store` marker, and of its latest marker that records a
+   * restore or an unrelated store.
    */
   #firstStoreMarkerIndex = Infinity;
   #restoreMarkerIndex = -1;
-  /** Whether the log has had a `restored` or `replaced` marker since its last `store` marker. */
+  /** Whether the log has had a `restored` marker since its last `store` marker. */
   #mayRenameStore = false;
 
   constructor(timelines: Timelines) {
@@ -96,6 +96,7 @@ class LogChecker {
     const seq = this.#messages.at(-1)?.seq ?? 0;
     switch (marker.type) {
       case "store": {
+        this.#markLostIfReplaced(marker.store, index);
         const isRenamed = this.#store !== null && this.#store !== marker.store;
         const mayRename = this.#mayRenameStore;
         this.#store = marker.store;
@@ -119,18 +120,22 @@ class LogChecker {
         }
         if (this.#timelines.firstRestoreIndex < index) return null;
         return { property: "loss", problem: "records a restore, but there was none", seq };
-      case "replaced":
-        this.#restoreMarkerIndex = index;
-        this.#mayRenameStore = true;
-        for (const message of this.#messages) {
-          if (this.#timelines.wasLost(message, index)) this.#isMarkedLost.set(message, true);
-        }
-        if (this.#timelines.wasEmptied(index)) return null;
-        return { property: "loss", problem: "wrongly records that its store was replaced", seq };
       case "deleted":
         return this.#checkDeletedMarker(marker.first, marker.last, index, deletedSeqs);
       case "deregistered":
         return null;
+    }
+  }
+
+  /** If the log's store has lost everything, an unrelated name counts as a `restored` marker. */
+  #markLostIfReplaced(store: string, index: number): void {
+    // All names of one store have the same prefix: at most 24 characters, up to a `~`.
+    const isUnrelated = this.#store?.startsWith(store.split("~")[0]!.slice(0, 24)) === false;
+    if (!isUnrelated || !this.#timelines.wasEmptied(index)) return;
+    this.#restoreMarkerIndex = index;
+    this.#mayRenameStore = true;
+    for (const message of this.#messages) {
+      if (this.#timelines.wasLost(message, index)) this.#isMarkedLost.set(message, true);
     }
   }
 

@@ -94,7 +94,7 @@ export interface MarkerEvent {
   readonly marker:
     /** The participant is a member of the named store, and continues above `after`. */
     | { readonly type: "store"; readonly store: string; readonly after: number }
-    | { readonly type: "deregistered" | "replaced" }
+    | { readonly type: "deregistered" }
     | { readonly type: "restored"; readonly after: number; readonly upTo: number }
     | { readonly type: "deleted"; readonly first: number; readonly last: number };
 }

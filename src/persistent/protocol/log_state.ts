@@ -42,8 +42,6 @@ export type LogMarker =
   | { readonly type: "epochs"; readonly epochs: readonly Epoch[] }
   /** The membership has ended. */
   | { readonly type: "deregistered" }
-  /** The coordinator has a new store that is unrelated to the previous one. */
-  | { readonly type: "replaced" }
   | LossMarker;
 
 /** Messages that the store has lost. */
@@ -109,7 +107,6 @@ export function applyMarker(state: LogState, marker: LogMarker): LogState {
       return { ...state, isMember: false };
     case "restored":
     case "deleted":
-    case "replaced":
       return state;
   }
 }
@@ -159,7 +156,6 @@ export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
   const markers: LogMarker[] = gaps.filter((gap) =>
     gap.type === "restored" || gap.type === "deleted"
   );
-  if (relation.type === "unrelated" && state.store !== null) markers.push({ type: "replaced" });
 
   const { store, id, after } = offer;
   const needsStoreMarker = relation.type !== "same" || !state.isMember || after > agreedUpTo;

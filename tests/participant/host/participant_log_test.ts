@@ -288,7 +288,6 @@ testLog("a log keeps its store's epochs, also in the file that replaces it", asy
 Deno.test("each kind of marker is read as it was written", () => {
   const remarks = [
     { type: "epochs", epochs: [] },
-    { type: "replaced" },
     { type: "restored", after: 5, upTo: 5 },
     { type: "restored", after: 0, upTo: 8 },
     { type: "deleted", first: 4, last: 9 },

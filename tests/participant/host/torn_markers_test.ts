@@ -70,3 +70,26 @@ ioTest("the markers for a coordinator without epochs don't look incomplete", asy
   const lines = applyOffer(state, offer)!.markers.map(formatMarkerLine).join("");
   assert.equal((await reopen(START + EPOCHS + lines)).state.logged, 5);
 });
+
+ioTest(
+  "a crash at any byte of the markers for another store leaves one of the stores",
+  async () => {
+    const { state } = await reopen(START + EPOCHS);
+    const history = { epochs: [{ id: "f", after: 0 }], restores: [], deletions: [] };
+    const offer = { id: "ada", store: "t", after: 0, history, grantedRequest: "register" } as const;
+    const lines = applyOffer(state, offer)!.markers.map(formatMarkerLine).join("");
+    assert.equal(lines, "# store t after 0 for ada\n# epochs f@0\n");
+    for (let length = 0; length < lines.length; length++) {
+      assert.deepEqual((await reopen(START + EPOCHS + lines.slice(0, length))).state, state);
+    }
+    const replaced = { store: "t", logged: 0, isMember: true, epochs: history.epochs };
+    assert.deepEqual((await reopen(START + EPOCHS + lines)).state, replaced);
+
+    // Earlier releases wrote a remark before these lines.
+    const remark =
+      "# replaced: another store begins; later messages of the earlier one won't come\n";
+    const old = START + EPOCHS + remark;
+    assert.deepEqual(await reopen(old), { state, kept: old });
+    assert.deepEqual(await reopen(old + lines), { state: replaced, kept: old + lines });
+  },
+);

@@ -37,7 +37,7 @@ class LossBuilder extends HistoryBuilder {
   noteRestore(member: number, upTo: number, after = 0): void {
     this.addMarkers(member, { type: "restored", after: 0, upTo }, {
       ...FIRST,
-      store: "second",
+      store: "first~restored",
       after,
     });
   }
@@ -103,6 +103,23 @@ Deno.test("a recorded restore must be in every log, and a message that survived 
     run.log(B, 1);
   };
   assert.deepEqual(check(true, repeat), ["once: the log of B has message 1 twice"]);
+});
+
+Deno.test("an unrelated name records the loss of a whole store, and of nothing less", () => {
+  const check = (store: string, isEmptied: boolean) => {
+    const run = new LossBuilder();
+    const backup = run.register(B, 0);
+    run.log(B, run.store(5));
+    run.restore(isEmptied ? null : backup, false, 10);
+    if (isEmptied) run.change("register", B, 12);
+    run.addMarkers(B, { ...FIRST, store });
+    run.log(B, run.store(15, { request: "new", text: "new" }));
+    return run.check();
+  };
+  const unrecorded = ["loss: the log of B names another store without recording a restore"];
+  assert.deepEqual(check("second", true), []);
+  assert.deepEqual(check("second", false), unrecorded);
+  assert.deepEqual(check("first~restored", true), unrecorded);
 });
 
 Deno.test("without a restore there is no marker, rename, or change of members", () => {

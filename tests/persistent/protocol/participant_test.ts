@@ -274,7 +274,7 @@ Deno.test("another store restarts the sequence numbers, and this is reported", (
     type: "opened",
     logged: 2,
     update: {
-      markers: [{ type: "replaced" }, { type: "store", store: "other", after: 2, id: "A" }],
+      markers: [{ type: "store", store: "other", after: 2, id: "A" }],
       gaps: [{ type: "other store" }],
     },
     replaces: null,

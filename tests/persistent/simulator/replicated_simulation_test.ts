@@ -107,7 +107,7 @@ REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ maker
     from: 25,
   },
   "purge-unnoticed": {
-    witness: /^the log of . wrongly records that its store was replaced$/,
+    witness: /^the log of . names another store without recording a restore$/,
     from: 92,
   },
   "members-only-in-stream": {
