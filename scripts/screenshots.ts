@@ -32,7 +32,7 @@ interface Subject {
   /** The parts of the page, and their picture files. */
   readonly pictures: readonly (readonly [part: string, file: string])[];
   /** Prepares the page. */
-  prepare(page: Page): Promise<void>;
+  prepare?(page: Page): Promise<void>;
 }
 
 const SUBJECTS: readonly Subject[] = [
@@ -52,9 +52,6 @@ const SUBJECTS: readonly Subject[] = [
     ],
     width: 1100,
     pictures: [["#diagram", "diagram.png"]],
-    async prepare(page) {
-      await page.locator("#verdict .findings button").first().click();
-    },
   },
 ];
 
@@ -112,7 +109,7 @@ async function take(subject: Subject, browser: Browser, file: string): Promise<v
   });
   await page.goto(pathToFileURL(file).href);
   await page.locator("main").waitFor();
-  await subject.prepare(page);
+  await subject.prepare?.(page);
   for (const [part, name] of subject.pictures) {
     await page.screenshot({
       path: join(FOLDER, name),

@@ -15,6 +15,7 @@ import { processLabels, senderNames } from "./formats.ts";
 import { GroupHistory, STALL_COLUMNS } from "./group_history.ts";
 import {
   findInitialViolation,
+  findRelatedEvents,
   findViolationEvents,
   type ViolationEvent,
 } from "./violation_events.ts";
@@ -34,6 +35,8 @@ export interface Scene extends EventContext {
   readonly opensAtViewChange: boolean;
   /** The violation at which the diagram opens; null to open at the start. */
   readonly initialViolation: ViolationEvent | null;
+  /** The events that prove the initial violation; empty if there is none. */
+  readonly proofEvents: ReadonlySet<number>;
   readonly violations: readonly ViolationEvent[];
   readonly flights: readonly FlightLine[];
   /** By event: 1 if the network trace shows how the event's message arrived. */
@@ -63,6 +66,13 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
   const group = report.views === undefined ? null : new GroupHistory(index, report.views, log);
   const isVisible = (event: number) => group === null || group.isRestored[event] === 0;
   const opensAtViewChange = hasMembershipChange(report);
+  const violations = findViolationEvents(index, verdicts);
+  const initialViolation = findInitialViolation(
+    index,
+    opensAtViewChange || findFailures(report).length > 0
+      ? verdicts.filter(isPropertyRequired)
+      : verdicts,
+  );
   return {
     report,
     index,
@@ -75,13 +85,13 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
     axes: { order: buildOrderAxis(index, isVisible, stallGaps(group)), time: timeAxis },
     shownEvents: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
     opensAtViewChange,
-    initialViolation: findInitialViolation(
+    initialViolation,
+    proofEvents: findRelatedEvents(
       index,
-      opensAtViewChange || findFailures(report).length > 0
-        ? verdicts.filter(isPropertyRequired)
-        : verdicts,
+      violations.filter(({ verdict }) => verdict === initialViolation?.verdict),
+      initialViolation?.event ?? NONE,
     ),
-    violations: findViolationEvents(index, verdicts),
+    violations,
     flights,
     isTraced: findTracedEvents(index, flights),
     inTransit: extent === "growing"

@@ -11,7 +11,7 @@ import {
   type Viewport,
   zoomViewport,
 } from "./viewport.ts";
-import { violationsAt } from "./violation_events.ts";
+import { findRelatedEvents, violationsAt } from "./violation_events.ts";
 
 /** The number of events shown initially if they fit, and the width needed per event, in pixels. */
 const INITIAL_EVENTS = 300;
@@ -26,6 +26,8 @@ const PADDING = 0.015;
 const VIOLATION_MARGIN = 0.08;
 /** The minimum distance between a violation's events on one lane, so that both are visible. */
 const MIN_SEPARATION_PX = 12;
+/** The width of a column around the initial violation, which leaves room for a message's name. */
+const PROOF_COLUMN_PX = 32;
 /**
  * To reveal an event, zoom in if the window is more than this many times as wide as the initial
  * one.
@@ -204,14 +206,26 @@ export class TimeWindow {
     return (this.axis.positions[event]! - start) / (end - start);
   }
 
-  /** Widens the window until it contains all events of the violations at this event. */
+  /**
+   * Widens the window until it contains all events of the violations at this event, and the
+   * multicasts of their messages if those events can then still be told apart.
+   */
   #widenToViolations(event: number): void {
-    const positions = violationsAt(this.#scene.violations, event).flat()
-      .map((violationEvent) => this.axis.positions[violationEvent]!);
+    const { index, violations } = this.#scene;
+    const viewport = this.#viewport;
+    this.#widenTo([...findRelatedEvents(index, violations, event)]);
+    if (!this.#hasOverlappingEvents(event, MIN_SEPARATION_PX / 2)) return;
+    this.#viewport = viewport;
+    this.#widenTo(violationsAt(violations, event).flat());
+  }
+
+  #widenTo(events: readonly number[]): void {
+    const positions = events.map((event) => this.axis.positions[event]!);
     const { start, end } = this.#viewport;
-    const margin = VIOLATION_MARGIN * (end - start);
-    const first = Math.min(...positions) - margin;
-    const last = Math.max(...positions) + margin;
+    const [lowest, highest] = [Math.min(...positions), Math.max(...positions)];
+    const margin = VIOLATION_MARGIN * Math.max(end - start, highest - lowest);
+    const first = lowest - margin;
+    const last = highest + margin;
     if (first >= start && last <= end) return;
     const span = Math.max(end - start, last - first);
     const middle = (first + last) / 2;
@@ -219,10 +233,10 @@ export class TimeWindow {
   }
 
   /** Whether two events of a violation at this event are too close to distinguish. */
-  #hasOverlappingEvents(event: number): boolean {
+  #hasOverlappingEvents(event: number, separationPx = MIN_SEPARATION_PX): boolean {
     const { violations, index: { columns: { process } } } = this.#scene;
     const { start, end } = this.#viewport;
-    const minSeparation = MIN_SEPARATION_PX / this.#getWidthPx() * (end - start);
+    const minSeparation = separationPx / this.#getWidthPx() * (end - start);
     const { positions } = this.axis;
     return violationsAt(violations, event).some((events) =>
       events.some((a) =>
@@ -255,7 +269,7 @@ export class TimeWindow {
     const rank = upperBound(shownEvents, event) - 1;
     const first = Math.max(0, Math.min(rank - (count >> 1), shownCount - count));
     const events = shownEvents.subarray(first, first + count);
-    const window = this.#fitTimestamps(
+    const window = this.#fitLabels(
       this.#viewportBetween(events[0]!, events.at(-1)!),
       events,
       event,
@@ -265,14 +279,15 @@ export class TimeWindow {
   }
 
   /**
-   * Narrows a window until the timestamps of its events fit side by side. The window keeps its
-   * start if `event` is {@linkcode NONE}, and is otherwise centred on that event.
+   * Narrows a window until timestamps and the initial violation's labels fit side by side. The
+   * window keeps its start if `event` is {@linkcode NONE}, and is otherwise centred on that event.
    */
-  #fitTimestamps(window: Viewport, events: Int32Array, event: number): Viewport {
-    const { hasTimestamps, index } = this.#scene;
-    if (!hasTimestamps || this.#axisKind !== "order") return window;
-    const span = this.#getWidthPx() / timestampColumnPx(index, events);
-    if (window.end - window.start <= span) return window;
+  #fitLabels(window: Viewport, events: Int32Array, event: number): Viewport {
+    const { hasTimestamps, index, initialViolation } = this.#scene;
+    const proofColumnPx = event === initialViolation?.event ? PROOF_COLUMN_PX : 0;
+    const columnPx = Math.max(proofColumnPx, hasTimestamps ? timestampColumnPx(index, events) : 0);
+    const span = this.#getWidthPx() / columnPx;
+    if (this.#axisKind !== "order" || window.end - window.start <= span) return window;
     const start = event === NONE ? window.start : this.axis.positions[event]! - span / 2;
     return this.#clamp({ start, end: start + span });
   }

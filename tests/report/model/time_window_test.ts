@@ -229,6 +229,31 @@ Deno.test("all events of a violation are in the window, however far apart", () =
   assert.ok(isSeen(window), "when it is gone to");
 });
 
+Deno.test("a violation's multicasts are in the window, unless its deliveries would overlap", () => {
+  const events = columnsOf(
+    "m0:1@0",
+    "m0:2@0",
+    ...Array.from({ length: 400 }, (_, i) => `m0:${i + 3}@0`),
+    "d0:2@0",
+    ...Array.from({ length: 10 }, (_, i) => `m0:${i + 403}@0`),
+    "d0:1@0",
+  );
+  const seenAt = (widthPx: number) => {
+    const window = new TimeWindow(sceneOf(events, outOfTurn(0, 1)), () => widthPx);
+    return [0, 1, 402, 413].filter((e) => window.fractionOf(e) > 0 && window.fractionOf(e) < 1);
+  };
+  assert.deepEqual(seenAt(2000), [0, 1, 402, 413]);
+  assert.deepEqual(seenAt(200), [402, 413]);
+});
+
+Deno.test("a window opens close enough to tell a violation's deliveries apart", () => {
+  const later = Array.from({ length: 400 }, (_, i) => `m0:${i + 3}@0`);
+  const events = columnsOf("m0:1@0", "m0:2@0", "d0:2@0", "d0:1@0", ...later);
+  const window = new TimeWindow(sceneOf(events, outOfTurn(0, 1)), () => 1000);
+  assert.ok((window.fractionOf(3) - window.fractionOf(2)) * 1000 >= 12);
+  assert.ok(window.fractionOf(0) > 0);
+});
+
 Deno.test("filtering keeps the window's position and fills it with visible events", () => {
   const scene = sceneOf(steadyRun(2000));
   const window = new TimeWindow(scene, WIDE);

@@ -154,6 +154,7 @@ browserTest(
     } was violated (not promised): ${sentence}.`;
     assert.ok((await details(page)).startsWith(opening));
 
+    await page.getByLabel("Dim all but").uncheck();
     const before = await pixels(page);
     const tip = await pointAtEvent(page, 1);
     await page.mouse.down();

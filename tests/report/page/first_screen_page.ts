@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { DELIVER, type DeliveredRounds, MULTICAST } from "../../../src/report/event_columns.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
+import { assertAccessible } from "./accessibility.ts";
 import { assertOnFirstScreen, browserTest, hasPainted, PHONE, PROJECTOR } from "./browser.ts";
 import { simulatedReport } from "./simulated_report.ts";
 
@@ -127,4 +128,83 @@ browserTest("the diagram of lamport shows every timestamp without a click", asyn
 
   await browser.openReport({ ...report, runs: [none!, lamport!] });
   assert.ok(await page.getByText("Bold numbers are Lamport timestamps").isHidden());
+});
+
+/** Returns the names of messages on the diagram: for each lane that has any, from left to right. */
+async function labelledLanes(page: Page): Promise<string[][]> {
+  const labels = (await paintedTexts(page, ".diagram-plot canvas"))
+    .filter(({ text }) => /^\d+:\d+$/.test(text)).sort((a, b) => a.y - b.y || a.x - b.x);
+  const lanes = [...Map.groupBy(labels, ({ y }) => y).values()];
+  return lanes.map((lane) => lane.map(({ text }) => text));
+}
+
+async function labelledMessages(page: Page): Promise<Set<string>> {
+  return new Set((await labelledLanes(page)).flat());
+}
+
+browserTest("the diagram opens on the two messages that prove a violation", async (browser) => {
+  const excerpt = await simulatedReport({ orders: ["none"], processes: 6, messages: 20 });
+  for (
+    const [property, run] of [["total", excerpt.runs[0]!], ["causal", fifo!], [
+      "fifo",
+      none!,
+    ]] as const
+  ) {
+    const verdicts = run.verdicts.map((verdict) => ({
+      ...verdict,
+      isRequired: verdict.property === property,
+    }));
+    const { violatingDeliveries } = verdicts.find(({ isRequired }) => isRequired)!;
+    const pair = new Set(violatingDeliveries.map(({ message }) => message));
+    assert.equal(pair.size, 2, property);
+    const runs = [{ ...run, verdicts }];
+    for (const screen of [PROJECTOR, { ...PHONE, theme: "dark" }] as const) {
+      const page = await browser.openReport({ ...report, runs }, screen);
+      assert.ok(await page.getByLabel(`Dim all but ${[...pair].join(" and ")}`).isChecked());
+      await assertAccessible(page);
+      const lanes = await labelledLanes(page);
+      assert.deepEqual(new Set(lanes.flat()), pair);
+      for (
+        const deliveries of Map.groupBy(violatingDeliveries, ({ process }) => process).values()
+      ) {
+        const order = deliveries.map(({ message }) => message).join();
+        assert.ok(lanes.some((lane) => lane.join().includes(order)), `a lane has ${order}`);
+      }
+    }
+  }
+});
+
+browserTest("the dimmed messages come back, and so does the proof", async (browser) => {
+  const large = await simulatedReport({ orders: ["none", "lamport"], processes: 6, messages: 20 });
+  const page = await browser.openReport(large, PROJECTOR);
+  const checkbox = page.getByLabel("Dim all but");
+  const pair = await labelledMessages(page);
+  assert.equal(pair.size, 2);
+  const waysBack = [
+    checkbox,
+    page.getByRole("button", { name: "Next ▶" }),
+    page.getByRole("button", { name: "Show everything" }),
+    page.getByLabel("Show the whole run"),
+  ];
+  for (const control of waysBack) {
+    await control.click();
+    assert.ok(!await checkbox.isChecked(), `${control}`);
+    assert.ok((await labelledMessages(page)).size > 2, `${control}`);
+    await page.locator(".diagram-plot").press("End");
+    await page.locator(".diagram-plot").press("Enter");
+    await checkbox.check();
+    assert.deepEqual(await labelledMessages(page), pair);
+  }
+  await page.locator(".diagram-plot").press("Enter");
+  assert.ok(!await checkbox.isChecked(), "a selection dims other events");
+  await checkbox.check();
+  await page.locator(".diagram-filter summary").click();
+  await page.getByLabel(/^Messages/).fill("2:20");
+  assert.deepEqual(await labelledMessages(page), new Set(["2:20"]));
+
+  await page.getByRole("tab", { name: "lamport" }).click();
+  assert.ok(await checkbox.isHidden(), "there is nothing to prove");
+  assert.ok((await labelledMessages(page)).size > 2);
+  await page.getByRole("tab", { name: "none" }).click();
+  assert.deepEqual(await labelledMessages(page), pair);
 });

@@ -36,10 +36,9 @@ export interface RenderFrame {
   readonly bars: BarLayout;
   /** The causal past and future of the selected event; null if no event is selected. */
   readonly cones: CausalCones | null;
-  /**
-   * If the selected event is part of a violation, all events that the violation's description
-   * mentions.
-   */
+  /** Whether all but the proof of the initial violation is dimmed. False during a selection. */
+  readonly showsProof: boolean;
+  /** The events of that proof, or those that the selected event's violation mentions. */
   readonly relatedEvents: ReadonlySet<number>;
   /** The stepper's current step; null if there is no stepper. */
   readonly currentStep: OrderStep | null;
@@ -70,9 +69,10 @@ export function isEventShown(
     !Number.isNaN(layout.yByProcess[index.columns.process[event]!]!);
 }
 
-/** Whether an event is dimmed because it is unrelated to the selected one. */
-export function isDimmed({ cones, relatedEvents }: RenderFrame, event: number): boolean {
-  return cones !== null && cones.relations[event] === CONCURRENT && !relatedEvents.has(event);
+/** Whether an event is dimmed because it is unrelated to the selected one or to the proof. */
+export function isDimmed(frame: RenderFrame, event: number): boolean {
+  const { cones, relatedEvents, showsProof } = frame;
+  return (showsProof || cones?.relations[event] === CONCURRENT) && !relatedEvents.has(event);
 }
 
 /** The opacity of dimmed items. */

@@ -76,13 +76,14 @@ function paintCost({ x1, y1, x2, y2, style }: MessageLine): number {
   return Math.hypot(x2 - x1, y2 - y1) * (FLIGHT_DASHES[style].length === 0 ? 1 : DASHED_COST);
 }
 
-/** Whether a line belongs to the message that is selected or under the pointer. */
+/** Whether a line's message is selected, under the pointer, or part of the proof. */
 export function isHighlighted(
-  { scene: { index }, cones, hoveredEvent }: RenderFrame,
+  { scene: { index }, cones, showsProof, relatedEvents, hoveredEvent }: RenderFrame,
   { message }: MessageLine,
 ): boolean {
   if (message < 0) return false;
   return (cones !== null && index.messageOf[cones.event] === message) ||
+    (showsProof && [...relatedEvents].some((event) => index.messageOf[event] === message)) ||
     (hoveredEvent !== NONE && index.messageOf[hoveredEvent] === message);
 }
 

@@ -155,12 +155,13 @@ const patternCache = new Map<string, CanvasPattern | null>();
  * future, is on the event's lane, or is part of the event's violation.
  */
 function isRelated(
-  { cones, relatedEvents, scene: { index } }: RenderFrame,
+  { cones, showsProof, relatedEvents, scene: { index } }: RenderFrame,
   process: number,
   bar: HoldBack,
 ): boolean {
-  if (cones === null || index.columns.process[cones.event] === process) return true;
   if (relatedEvents.has(bar.arrivalEvent) || relatedEvents.has(bar.deliveryEvent)) return true;
+  if (cones === null) return !showsProof;
+  if (index.columns.process[cones.event] === process) return true;
   const relation = cones.relations[bar.arrivalEvent]!;
   return relation !== CONCURRENT &&
     (bar.deliveryEvent === NONE || cones.relations[bar.deliveryEvent] === relation);
@@ -197,7 +198,7 @@ function paintQueueLength(
   }
   context.lineTo(lastX, top);
   context.closePath();
-  context.globalAlpha = frame.cones === null ? 0.2 : 0.1;
+  context.globalAlpha = frame.cones === null && !frame.showsProof ? 0.2 : 0.1;
   context.fillStyle = palette.muted;
   context.fill();
 }

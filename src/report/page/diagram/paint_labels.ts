@@ -50,7 +50,8 @@ export function placeLabels(
   const isUndimmed = (e: number) => !isDimmed(frame, e);
   const visibleEvents = visible.events;
   const violatingEvents = new Set(scene.violations.map(({ event }) => event));
-  const candidates = isDense(frame, visible) ? visibleEvents.filter(isFocused) : [
+  const isCrowded = isDense(frame, visible) && !frame.showsProof;
+  const candidates = isCrowded ? visibleEvents.filter(isFocused) : [
     ...visibleEvents.filter(isFocused),
     ...visibleEvents.filter((e) => violatingEvents.has(e) && isUndimmed(e)),
     ...visibleEvents.filter((e) => kind[e] === MULTICAST && isUndimmed(e)),

@@ -201,6 +201,7 @@ function paintDensity(
     ...counts.map((directionCounts) => directionCounts.reduce((a, b) => Math.max(a, b), 0)),
   );
   const heightOf = (count: number) => Math.sqrt(count / maxCount) * layout.gap * 0.24;
+  context.globalAlpha = frame.showsProof ? DIM_OPACITY * 1.6 : 1;
   for (const process of layout.shownProcesses) {
     const y = layout.yByProcess[process]!;
     const laneOffset = rowByProcess.get(process)! * columnCount;

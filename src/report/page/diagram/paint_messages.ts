@@ -7,7 +7,7 @@ import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts"
 import { NONE } from "../../model/event_index.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
 import { drawRetransmission, drawSquare, FLIGHT_DASHES, MARKERS } from "./flight_markers.ts";
-import { DIM_OPACITY, type RenderFrame } from "./frame.ts";
+import { DIM_OPACITY, isDimmed, type RenderFrame } from "./frame.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 
 /** If there are more outlines than this, they aren't dashed, because that would take too long. */
@@ -87,13 +87,11 @@ function styleKey(frame: RenderFrame, { sender, style, targetEvent }: MessageLin
 
 /**
  * Returns the causal relation of a line's target event to the selected event. Returns `SELECTED` if
- * nothing is selected, or if the line is related only through a violation.
+ * nothing is dimmed, or if the line is related only through a violation.
  */
-function relationToSelection(
-  { cones, relatedEvents, scene }: RenderFrame,
-  targetEvent: number,
-): number {
-  if (cones === null) return SELECTED;
+function relationToSelection(frame: RenderFrame, targetEvent: number): number {
+  const { cones, relatedEvents, scene } = frame;
+  if (cones === null) return isDimmed(frame, targetEvent) ? CONCURRENT : SELECTED;
   if (targetEvent === NONE) return CONCURRENT;
   const relation = cones.relations[targetEvent]!;
   const cause = scene.index.causeOf[targetEvent]!;
@@ -141,10 +139,10 @@ function paintOutlines(
 /** Marks a copy that arrived without causing an event. */
 function paintIgnoredMarker(
   context: CanvasRenderingContext2D,
-  { palette, cones }: RenderFrame,
+  { palette, cones, showsProof }: RenderFrame,
   { x2, y2, sender }: MessageLine,
 ): void {
-  context.globalAlpha = cones === null ? 1 : DIM_OPACITY * 2;
+  context.globalAlpha = cones === null && !showsProof ? 1 : DIM_OPACITY * 2;
   context.lineWidth = 1.3;
   context.strokeStyle = palette.processes[sender % 8]!;
   context.fillStyle = palette.bg;

@@ -48,7 +48,9 @@ export function paintRings(context: CanvasRenderingContext2D, frame: RenderFrame
   for (const event of relatedEvents) {
     if (kind[event] !== RECEIVE) paintRing(context, frame, event, 7.5, palette.bad);
   }
-  for (const { event } of scene.violations) paintViolation(context, frame, event);
+  for (const { event } of scene.violations) {
+    if (!frame.showsProof || relatedEvents.has(event)) paintViolation(context, frame, event);
+  }
   if (hoveredEvent >= 0) paintRing(context, frame, hoveredEvent, 8, palette.muted);
   if (cones === null) return;
   paintSelectedBar(context, frame, cones.event);

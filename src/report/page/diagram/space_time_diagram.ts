@@ -150,6 +150,7 @@ export class SpaceTimeDiagram {
       zoom: (factor) => this.#zoomAtSelected(factor),
       showAll: () => this.#showAll(),
       showViolation: (direction) => this.#showViolation(direction),
+      setDimming: (isDimming) => isDimming ? this.#showProof() : this.#frameLoop.request(),
     });
     this.#filter = new RunFilter(
       () => this.#applyFilter(),
@@ -196,6 +197,7 @@ export class SpaceTimeDiagram {
     const isValidEvent = event !== null && event >= 0 && event < scene.index.length;
     if (isValidEvent && reveal) this.#reveal(event, "revealViolation");
     if ((isValidEvent ? event : null) === (this.#cones?.event ?? null)) return;
+    this.#toolbar.isDimming = false;
     this.#highlight(scene, isValidEvent ? event : NONE);
     this.#updateDetails(scene);
     if (isValidEvent) {
@@ -232,6 +234,7 @@ export class SpaceTimeDiagram {
     const window = new TimeWindow(run.scene, () => this.#stage.width, axisKind);
     if (showsViewChanges) window.showAll();
     this.#shownRun = { ...run, window };
+    if (this.#stepper !== null) this.#toolbar.showProof(scene);
     this.#stepper?.show(
       buildOrderSteps(run),
       initialViolation !== null
@@ -261,6 +264,7 @@ export class SpaceTimeDiagram {
   #applyFilter(): void {
     if (this.#shownRun === null) return;
     const { window, scene } = this.#shownRun;
+    this.#toolbar.isDimming = false;
     this.#shownRun = { window, ...this.#filterRun(scene) };
     window.refilter(this.#shownRun.scene);
     const offscreenEvent = firstOffscreenEvent(this.#buildFrame(this.#shownRun));
@@ -305,8 +309,16 @@ export class SpaceTimeDiagram {
   }
 
   #showAll(): void {
+    this.#toolbar.isDimming = false;
     this.#filter.endExcerpt();
     this.#moveWindow((window) => window.showAll());
+  }
+
+  /** Returns to the initial violation, with the other events dimmed. */
+  #showProof(): void {
+    this.#selectAndNotify(NONE);
+    this.#reveal(this.#shownRun!.scene.initialViolation!.event, "revealViolation");
+    this.#toolbar.isDimming = true; // Both calls may have cleared it.
   }
 
   /** Handles a zoom button or key, keeping the selected event in place. */
@@ -356,6 +368,7 @@ export class SpaceTimeDiagram {
     this.#currentStep = step;
     this.#frameLoop.request();
     if (step === null || !isUserAction) return;
+    this.#toolbar.isDimming = false;
     if (this.#cones !== null) this.#selectAndNotify(NONE);
     const event = step.events.at(-1);
     this.#moveWindow((window) => {
@@ -454,6 +467,7 @@ export class SpaceTimeDiagram {
 
   #buildFrame({ scene, window, layout, isShown, holdBackLanes }: ShownRun): RenderFrame {
     const viewport: Viewport = window.viewport;
+    const showsProof = this.#toolbar.isDimming;
     const frame = {
       scene,
       viewport,
@@ -465,7 +479,8 @@ export class SpaceTimeDiagram {
       palette: this.#palette,
       width: this.#stage.width,
       cones: this.#cones,
-      relatedEvents: this.#relatedEvents,
+      showsProof,
+      relatedEvents: showsProof ? scene.proofEvents : this.#relatedEvents,
       currentStep: this.#currentStep,
       isMoving: this.#frameLoop.isMoving,
       hoveredEvent: this.#hoveredEvent,

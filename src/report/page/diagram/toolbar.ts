@@ -1,5 +1,6 @@
 /** The toolbar above the diagram. */
 
+import { formatList } from "../../../base/plural.ts";
 import type { AxisKind } from "../../model/axis.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
@@ -9,6 +10,7 @@ export interface ToolbarListener {
   zoom(factor: number): void;
   showAll(): void;
   showViolation(step: 1 | -1): void;
+  setDimming(isDimming: boolean): void;
 }
 
 const AXES: readonly (readonly [kind: AxisKind, text: string])[] = [
@@ -23,6 +25,8 @@ export class Toolbar {
   readonly element: HTMLElement;
   readonly #axisButtons: ReadonlyMap<AxisKind, HTMLButtonElement>;
   readonly #violationButtons: HTMLElement;
+  readonly #dimCheckbox = h("input", { type: "checkbox" });
+  readonly #dimLabel = h("label", { class: "diagram-group", hidden: true });
 
   constructor(listener: ToolbarListener) {
     const button = (text: string, label: string, onclick: () => void) =>
@@ -38,6 +42,7 @@ export class Toolbar {
       h("span", { class: "alarm", title: VIOLATION_EXAMPLES_TOOLTIP }, "✗ examples"),
       button("▶", "Show the next example of a violation", () => listener.showViolation(1)),
     );
+    this.#dimCheckbox.onchange = () => listener.setDimming(this.isDimming);
     this.element = h(
       "div",
       { class: "diagram-tools" },
@@ -54,7 +59,25 @@ export class Toolbar {
         button("Whole run", "Show the whole run", () => listener.showAll()),
       ),
       this.#violationButtons,
+      this.#dimLabel,
     );
+  }
+
+  /** Whether to dim all but the events that prove the initial violation. */
+  get isDimming(): boolean {
+    return this.#dimCheckbox.checked;
+  }
+
+  set isDimming(isDimming: boolean) {
+    this.#dimCheckbox.checked = isDimming;
+  }
+
+  /** Starts dimming if the run has a proof, and names its messages. */
+  showProof({ index, proofEvents }: Scene): void {
+    const names = new Set([...proofEvents].map((event) => index.nameOf(index.messageOf[event]!)));
+    this.#dimLabel.replaceChildren(this.#dimCheckbox, `Dim all but ${formatList([...names])}`);
+    this.isDimming = names.size > 0;
+    this.#dimLabel.hidden = !this.isDimming;
   }
 
   /** Updates the buttons for an axis and a run. */
