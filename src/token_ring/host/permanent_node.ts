@@ -97,9 +97,8 @@ async function addOwnerToError(
   { address, authenticator }: RingNodeAddress,
 ): Promise<Error> {
   const serverDescription = await identifyServer(address, authenticator);
-  return serverDescription === null
-    ? error
-    : new Error(`${error.message} by ${serverDescription}`, { cause: error });
+  if (serverDescription !== null) error.message += ` by ${serverDescription}`;
+  return error;
 }
 
 /** Requests the handover, and waits until the address is free. */

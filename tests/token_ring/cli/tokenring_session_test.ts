@@ -219,8 +219,11 @@ for (const otherHost of ["localhost", "192.0.2.1"]) {
     const tooFew = { type: "quorum", hasQuorum: false, reached: 3, machines: 6 };
     assert.equal(textOf({ ...tooFew, hasQuorum: true, reached: 4 }), "");
     assert.match(textOf(tooFew), /3 of 6 .* start 1 more, or shorten the machines file/);
-    assert.equal(streams.err.includes("warning"), otherHost !== "localhost");
+    assert.doesNotMatch(streams.err, /warning/, "the others may not have been started yet");
+    const startWait = { type: "warning", reason: "waiting for b", isStartWait: true };
+    assert.equal(textOf(startWait), "Waiting for b\n");
     textOf({ type: "view", number: 1, members: [..."abcd"] });
     assert.match(textOf(tooFew), /start 1 more\n$/);
+    assert.equal(streams.err.includes("warning"), otherHost !== "localhost");
   });
 }
