@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import type { Program } from "../../cli/processes.ts";
+import { portInUse, type Program } from "../../cli/processes.ts";
 import { refuses, startHere } from "../../cli/run_here.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";

@@ -68,7 +68,9 @@ for (const command of Object.keys(COMMANDS)) {
     await joined;
     for (const name of ["ben", "ada"]) {
       await using second = start(command, manager.address, name, loopback(0), address);
-      await assertRefused(second, address);
+      if (command === "peer" && name === "ada") {
+        assert.match((await second.end()).stderr, /ada is already running at /);
+      } else await assertRefused(second, address);
     }
     assert.deepEqual(manager.names(), ["ada"]);
   });

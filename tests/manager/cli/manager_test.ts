@@ -115,16 +115,6 @@ testWith("POSIX signals")(
   },
 );
 
-ioTest("registering again under the same name replaces", async () => {
-  await using group = await Group.start(...plain(2));
-  const next = group.join("--name", "p1");
-  await next.event("listening");
-  assert.deepEqual(group.manager.members().map(({ name }) => name).toSorted(), ["p0", "p1"]);
-  await group.comparesCleanly(10, "--messages", "5", "--interval", "1-3ms");
-  assert.equal(next.events("started").length, 1, "the later one takes part");
-  assert.equal(group.peers[1]!.events("started").length, 0);
-});
-
 ioTest("peers outlive their manager, and register with the next one at its address", async () => {
   await using group = await Group.start(...plain(2));
   await group.manager.close();
