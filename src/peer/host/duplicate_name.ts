@@ -32,9 +32,9 @@ export async function refuseDuplicateName(
   // Behind NAT, an address may lead to another process, so the manager lists the holder's ID.
   const host = hosts[responders.indexOf(probeId === undefined ? "other" : "self")];
   if (host === undefined) return;
-  const hint = isOwnHost(host) ? await portHolderHint(control.port) : ", or stop it there";
+  const hint = isOwnHost(host) ? await portHolderHint(control.port) : "";
   const address = formatAddress({ host, port: control.port });
   throw new Error(
-    `${name} is already running at ${address}: use it, or give another --name${hint}`,
+    `${name} is already running at ${address}: use it, stop it, or give another --name${hint}`,
   );
 }
