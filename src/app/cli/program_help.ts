@@ -27,7 +27,7 @@ const MAIN_COMMANDS = ["lab", "playground", "deploy", "test", "simulate", "repor
 
 /** Returns the page of `mpcomm --help`: the main commands, without their subcommands. */
 export function formatProgramHelp(table: CommandTable, layout: HelpLayout): string {
-  const restTitle = `All ${Object.keys(table).length} commands, help topics and exit codes`;
+  const restTitle = `All ${Object.keys(table).length} commands, and the topics of mpcomm help`;
   return joinBlocks([
     formatIntroduction(layout),
     formatPurpose("assignments", table, layout),

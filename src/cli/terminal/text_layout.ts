@@ -21,6 +21,9 @@ const COMMAND = RegExp(`${PROGRAM.source}(?:${QUOTED.source}|(?![,;:.] ).)*`);
 /** An option and the space before its value, or a space in the name of a folder within a path. */
 const ARGUMENT = /--[\w-]+ |(?<=[/\\][^/\\,;:]{1,30}) (?=[^/\\,;:]{0,30}[^ ][/\\])/;
 
+/** A longer line is data, on which the patterns above would take quadratic time. */
+const MAX_PROSE_LENGTH = 2000;
+
 const WORD = /( *)([^ ]+)/g;
 /** A word, or several that a user may copy together. */
 const PHRASE = RegExp(`( *)((?:${QUOTED.source}|${COMMAND.source}|${ARGUMENT.source}|[^ ])+)`, "g");
@@ -31,7 +34,11 @@ const PHRASE = RegExp(`( *)((?:${QUOTED.source}|${COMMAND.source}|${ARGUMENT.sou
  */
 export function wrapSentences(text: string, indent: number, columns: number): string {
   return text.split("\n")
-    .map((line) => line.includes("  ") ? line : wrapWords(line, indent, columns, PHRASE))
+    .map((line) =>
+      line.includes("  ") || line.length > MAX_PROSE_LENGTH
+        ? line
+        : wrapWords(line, indent, columns, PHRASE)
+    )
     .join("\n");
 }
 

@@ -45,7 +45,7 @@ async function probe(
 ): Promise<ProbeResult> {
   const reply = await requestStatus(target.address);
   if (reply.type === "unreachable") {
-    return { ...target, kind: "unreachable", detail: reply.reason, hint: reply.hint };
+    return { ...target, kind: "unreachable", detail: reply.reason };
   }
   if (reply.type !== "status") {
     const detail = reply.type === "error" ? reply.reason : `it answered ${reply.type}`;

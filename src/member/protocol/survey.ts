@@ -30,12 +30,7 @@ export interface SurveyedStatus extends Omit<GroupStatus, "view"> {
 export type ProbeResult<Status = SurveyedStatus> =
   | RespondingProcess<Status>
   /** `unknown`: a process is running at the address, but reports no status. */
-  | SurveyTarget & {
-    readonly kind: "unknown" | "unreachable";
-    readonly detail: string;
-    /** Advice for people, to append to the detail. */
-    readonly hint?: string | undefined;
-  };
+  | SurveyTarget & { readonly kind: "unknown" | "unreachable"; readonly detail: string };
 
 /** A process that reported its status. */
 export type RespondingProcess<Status = SurveyedStatus> = SurveyTarget & {

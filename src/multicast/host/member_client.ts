@@ -5,7 +5,7 @@ import type { Millis } from "../../base/process.ts";
 import { type Authenticator, RejectedError } from "../../net/authenticator.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { firewallHint, shortReason } from "../../net/tcp_errors.ts";
+import { shortReason } from "../../net/tcp_errors.ts";
 import {
   decodeMemberReply,
   type MemberReply,
@@ -25,11 +25,7 @@ export interface MemberRequestOptions {
  * A reply, or the reason why none arrived. An `error` proves that a process is running at the
  * address.
  */
-export type MemberResult = MemberReply | {
-  readonly type: "unreachable";
-  readonly reason: string;
-  readonly hint?: string;
-};
+export type MemberResult = MemberReply | { readonly type: "unreachable"; readonly reason: string };
 
 /** The error that an older release returns for these requests, because it supports only `watch`. */
 const OLD_RELEASE_ERROR = "Field type must be one of watch";
@@ -45,9 +41,10 @@ export async function sendMemberRequest(
     connection = await connectTcp("member", address, { ...options, deadlineMs: options.timeoutMs });
   } catch (error) {
     const cause = (error as Error).cause ?? error;
-    const reason = shortReason(cause);
-    if (cause instanceof RejectedError) return { type: "error", reason };
-    return { type: "unreachable", reason, hint: firewallHint(cause, address) };
+    return {
+      type: cause instanceof RejectedError ? "error" : "unreachable",
+      reason: shortReason(cause),
+    };
   }
   const close = () => connection.close();
   options.signal?.addEventListener("abort", close);

@@ -128,3 +128,8 @@ Deno.test("names of one group have different colors while there are enough, what
   colors.assign(["grace", ...names]);
   assert.deepEqual(names.map((name) => colors.paint("x", name)), before);
 });
+
+Deno.test("a line that is too long to be a sentence stays as it is", () => {
+  const data = "-- word ".repeat(1000);
+  assert.equal(wrapSentences(data, 0, 80), data);
+});
