@@ -46,12 +46,8 @@ export async function explainWrongServer(
   if (actualServer === null) error.message += airPlayHint(address.port);
   if (actualServer === null || actualServer.includes(expectedKind)) return error;
   const hint = /HTTP|RTSP/.test(actualServer) ? airPlayHint(address.port) : "";
-  return new Error(
-    `No ${expectedKind} at ${describeAddress(address)}, but ${actualServer}${hint}`,
-    {
-      cause: error,
-    },
-  );
+  const message = `No ${expectedKind} at ${describeAddress(address)}, but ${actualServer}${hint}`;
+  return new Error(message, { cause: error });
 }
 
 /**

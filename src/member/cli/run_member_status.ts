@@ -247,13 +247,7 @@ function probeResultToRow(result: ProbeResult): string[] {
   const nameAndAddress = [escapeControls(result.name), format(result.address)];
   if (result.kind !== "answered") {
     const state = result.kind === "unknown" ? "can't say" : "unreachable";
-    return [
-      ...nameAndAddress,
-      state,
-      "-",
-      "-",
-      escapeControls(result.detail) + (result.hint ?? ""),
-    ];
+    return [...nameAndAddress, state, "-", "-", escapeControls(result.detail)];
   }
   const { state, view, position } = result.status;
   const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
