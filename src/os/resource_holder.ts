@@ -29,9 +29,9 @@ export async function fileHolderHint(path: string): Promise<string> {
 
 /** Names a process only if it is the sole candidate, since the user may end it without looking. */
 async function holderHint(pids: readonly number[], findCommand: string): Promise<string> {
-  const [pid] = pids;
-  if (pid === undefined || pids.length > 1) return `. To find the process, run: ${findCommand}`;
-  if (pid === Deno.pid) return ". This process has it: give each of its ports another number";
+  const [pid, ...others] = pids.filter((pid) => pid !== Deno.pid);
+  if (pids.length === 0 || others.length > 0) return `. To find the process, run: ${findCommand}`;
+  if (pid === undefined) return ". This process has it: give each of its ports another number";
   const [, subcommand] = MPCOMM_COMMAND.exec(await processTitle(pid)) ?? [];
   const name = subcommand === undefined ? await processName(pid) : `mpcomm ${subcommand}`;
   // After Ctrl-Z, a process handles no signal.

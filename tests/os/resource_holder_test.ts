@@ -36,8 +36,9 @@ linuxTest("a port in use leads to its process, and to a command that ends it", a
 linuxTest("no process is named if several have the port's number", async () => {
   using folder = new TemporaryFolder();
   const port = freePort();
-  await using _other = await startCoordinator(`${folder}`, `127.0.0.1:${port}`);
-  using _own = Deno.listen({ hostname: "127.0.0.2", port });
+  using otherFolder = new TemporaryFolder();
+  await using _first = await startCoordinator(`${folder}`, `127.0.0.1:${port}`);
+  await using _second = await startCoordinator(`${otherFolder}`, `127.0.0.2:${port}`);
   assert.equal(
     await portHolderHint(port),
     `. To find the process, run: sudo ss -tulpn sport = :${port}`,
@@ -54,3 +55,53 @@ linuxTest("a file that no visible process has open leads to a search", async () 
   Deno.writeTextFileSync(`${folder}/my log`, "");
   assert.match(await fileHolderHint(`${folder}/my log`), /run: lsof '.*\/my log'$/);
 });
+
+/** Returns a function that starts a command with a machines file, and the first machine's port. */
+function withMachines(folder: string) {
+  const port = freePort();
+  Deno.writeTextFileSync(
+    `${folder}/machines.txt`,
+    `a 127.0.0.1:${port}\nb 127.0.0.1:${freePort()}\n`,
+  );
+  const options = { cwd: folder, env: { XDG_STATE_HOME: folder } };
+  return { port, start: (...args: string[]) => RunningProcess.start(args, options) };
+}
+
+for (const command of ["gossip", "tokenring"]) {
+  linuxTest(`${command} names a process that has only its TCP port`, async () => {
+    using folder = new TemporaryFolder();
+    const { port, start } = withMachines(`${folder}`);
+    await using forgotten = await startCoordinator(`${folder}`, `127.0.0.1:${port}`);
+    await using node = start(command, "a");
+    await node.complaint(new RegExp(`run: kill ${forgotten.pid}\\n`));
+  });
+}
+
+linuxTest("a ring node names a suspended predecessor", async () => {
+  using folder = new TemporaryFolder();
+  const { start } = withMachines(`${folder}`);
+  await using first = start("tokenring", "a", "--start-quorum", "all");
+  await first.complaint(/needs all machines/);
+  assert.doesNotMatch(first.stderr, /warning/);
+  first.kill("SIGSTOP");
+  await using second = start("tokenring", "a", "--start-quorum", "all");
+  await second.complaint(new RegExp(`run: kill -9 ${first.pid}\\n`));
+});
+
+for (const command of ["chat", "gossip", "tokenring", "member"]) {
+  linuxTest(`${command} names a forgotten process that answers through its NAT`, async () => {
+    using folder = new TemporaryFolder();
+    const port = freePort();
+    Deno.writeTextFileSync(
+      `${folder}/machines.txt`,
+      `a 192.0.2.9:${port}\nb 127.0.0.1:${freePort()}\n`,
+    );
+    await using forgotten = await startCoordinator(`${folder}`, `127.0.0.1:${port}`);
+    // The variable makes connections to the public address come back to this machine.
+    const env = { XDG_STATE_HOME: `${folder}`, MPCOMM_OWN_HOST: "192.0.2.9" };
+    const args = [command, "--name", "a", "--machines", "machines.txt"];
+    const { code, stderr } = await runToEnd(args, { cwd: `${folder}`, env });
+    assert.match(stderr, new RegExp(`is already in use \\(TCP\\).* kill ${forgotten.pid}\\n`));
+    assert.equal(code, 1);
+  });
+}

@@ -102,6 +102,7 @@ export class LivenessMonitor {
   readonly #options: LivenessOptions;
   /** Null while not listening, for example because another program uses the port. */
   #server: TcpServer | null = null;
+  #listenError: unknown;
   /** The incoming connections, each with its `watch` request. */
   readonly #watchers = new Map<TcpConnection, WatchRequest>();
   #self: Omit<WatchRequest, "type"> | null = null;
@@ -141,6 +142,7 @@ export class LivenessMonitor {
     throw new Error(
       `Another program is listening on ${formatAddress(address)} (TCP), where the other members ` +
         `expect this member${airPlayHint(address.port)}`,
+      { cause: this.#listenError },
     );
   }
 
@@ -154,7 +156,8 @@ export class LivenessMonitor {
         authenticator: this.#options.authenticator,
       });
       return true;
-    } catch {
+    } catch (error) {
+      this.#listenError = error;
       return false;
     }
   }

@@ -148,7 +148,8 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       }
       if (prefersDefaultPort && peer.udp.port !== DEFAULT_PEER_PORT) {
         terminal.notice(
-          `Port ${DEFAULT_PEER_PORT} is in use, so this peer uses random ports` +
+          `Port ${DEFAULT_PEER_PORT} is in use, so this peer uses random ports. If a firewall ` +
+            "blocks those, free that port and restart this peer" +
             await portHolderHint(DEFAULT_PEER_PORT),
         );
       }

@@ -6,6 +6,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { identifyServer } from "../../net/identify_server.ts";
+import { portInUseHint } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
 import { isAddressInUse, localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
@@ -48,9 +49,11 @@ export async function openPermanentNode(
         const portOwner = await probePortOwner(address);
         if (portOwner === "permanent") throw await addOwnerToError(error as Error, address);
         if (portOwner === "nobody" && ++attempts >= MAX_ATTEMPTS) throw error;
-        if (portOwner !== "nobody") {
-          warningTimer ??= setTimeout(
-            () => options.onEvent({ type: "warning", reason: warningText }),
+        if (portOwner !== "nobody" && warningTimer === undefined) {
+          // A temporary node leaves by itself, but a suspended process never does.
+          const reason = warningText + (portOwner === "unknown" ? await portInUseHint(error) : "");
+          warningTimer = setTimeout(
+            () => options.onEvent({ type: "warning", reason }),
             WARNING_DELAY_MS,
           );
         }

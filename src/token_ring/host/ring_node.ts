@@ -2,6 +2,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { identifyServer } from "../../net/identify_server.ts";
+import { portInUseHint } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import { RingControl } from "./ring_control.ts";
@@ -96,7 +97,7 @@ export class RingNode extends TokenRingHost {
         const [problem, ...hints] = (error as Error).message.split(". ");
         const consequence = "other processes can't connect to this node yet";
         const reason = [`${problem} (TCP${ownerSuffix}): ${consequence}`, ...hints].join(". ");
-        options.onEvent({ type: "warning", reason });
+        options.onEvent({ type: "warning", reason: reason + await portInUseHint(error) });
       }
       if (this.#leaving !== null) return;
       this.#bindRetryTimer = setTimeout(() => {

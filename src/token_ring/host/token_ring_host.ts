@@ -536,7 +536,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       this.#callbacks.runAll();
     }
     const wait = this.#diagnosis.takeLongWait(now);
-    if (wait !== null) this.#reportObstacle(wait, this.#diagnosis.blockReason === "start_quorum");
+    if (wait !== null) this.#reportObstacle(wait, this.#ring.listWait === null);
     this.#listChanges.searchIfDue(now);
     this.#scheduleNextTurn(now);
   }

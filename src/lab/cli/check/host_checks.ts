@@ -66,7 +66,9 @@ export async function findPortConflicts(
   const portsByOwnerSuffix = new Map<string, Set<number>>();
   for (const port of ports) {
     const owner = await findPortOwner(ssh, port).catch(() => null);
-    const ownerSuffix = owner === null ? "" : ` by ${owner}`;
+    const ownerSuffix = owner === null
+      ? `: to find the process, run 'sudo lsof -nP -i :${port.port}' on that host`
+      : ` by ${owner}`;
     portsByOwnerSuffix.getOrInsertComputed(ownerSuffix, () => new Set()).add(port.port);
   }
   return Array.from(portsByOwnerSuffix, ([ownerSuffix, ports]) => {

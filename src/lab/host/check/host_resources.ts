@@ -72,5 +72,5 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
   const truncatedCommand = shortCommand.length > MAX_COMMAND_LENGTH
     ? `${shortCommand.slice(0, MAX_COMMAND_LENGTH - 1)}…`
     : shortCommand;
-  return `process ${pid}, ${truncatedCommand}`;
+  return `process ${pid}, ${truncatedCommand}: to end it, run 'kill ${pid}' on that host`;
 }
