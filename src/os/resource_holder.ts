@@ -6,7 +6,7 @@ import { shellQuote } from "./shell_quote.ts";
 import { programOutput } from "./subprocess.ts";
 
 /** Matches the command line of an mpcomm process. The rest of it may contain a password. */
-const MPCOMM_COMMAND = /\/mpcomm\.js ([a-z]+)/;
+const OWN_COMMAND_PATTERN = /\/mpcomm\.js ([a-z]+)/;
 
 /** Returns a sentence to append to a message about a port in use. It ends with a command. */
 export async function portHolderHint(port: number): Promise<string> {
@@ -32,7 +32,7 @@ async function holderHint(pids: readonly number[], findCommand: string): Promise
   const [pid, ...others] = pids.filter((pid) => pid !== Deno.pid);
   if (pids.length === 0 || others.length > 0) return `. To find the process, run: ${findCommand}`;
   if (pid === undefined) return ". This process has it: give each of its ports another number";
-  const [, subcommand] = MPCOMM_COMMAND.exec(await processTitle(pid)) ?? [];
+  const [, subcommand] = OWN_COMMAND_PATTERN.exec(await processTitle(pid)) ?? [];
   const name = subcommand === undefined ? await processName(pid) : `mpcomm ${subcommand}`;
   // After Ctrl-Z, a process handles no signal.
   const killCommand = await isSuspended(pid) ? "kill -9" : "kill";

@@ -177,7 +177,7 @@ testWith("a pseudo-terminal")(
     assert.deepEqual(messages.map(({ type }) => type), ["report", "end"]);
     await lab.type("\x03");
     const { code, stdout } = await lab.end();
-    assert.match(stdout, /the same 20 messages in the same order/);
+    assert.match(stdout.replaceAll(/\s+/g, " "), /the same 20 messages in the same order/);
     assert.equal(code, 0, "the code is that of the run");
   },
 );

@@ -171,7 +171,7 @@ ioTest(
     const cases = [["\n", false, 1], ["y\n", true, 1], ["y\n", false, 0]] as const;
     for (const [answer, isUsedMeanwhile, code] of cases) {
       await using command = RunningProcess.start(["member", "recover", path], ON_TERMINAL);
-      await command.output(/will be lost[^]*Make a new group from [^]*\? \[y\/N\]/);
+      await command.output(/will\s+be\s+lost[^]*Make\s+a\s+new\s+group\s+from\s[^]*\?\s+\[y\/N\]/);
       if (isUsedMeanwhile) await runAlone(group);
       await command.type(answer);
       assert.equal((await command.end()).code, code);

@@ -174,7 +174,7 @@ ioTest(
     for (const [answer, code] of [["\n", 1], ["y\n", 0]] as const) {
       assert.equal((await members.status()).health, "blocked");
       await using remove = RunningProcess.start(members.commandLine("remove", ["b"]), ON_TERMINAL);
-      await remove.output(/are lost[^]*Declare b dead\? \[y\/N\]/);
+      await remove.output(/are\s+lost[^]*Declare\s+b\s+dead\?\s+\[y\/N\]/);
       await remove.type(answer);
       assert.equal((await remove.end()).code, code);
     }

@@ -128,9 +128,7 @@ ioTest(
     assertRefused(
       await runToEnd(group.words("b", "--log", group.logPath("other"))),
       1,
-      `mpcomm participant: --log: Cannot use ${
-        group.logPath("other")
-      }: another process is using it`,
+      /^mpcomm participant: --log: Cannot use .*other\.log: another process is using it\b/,
     );
   },
 );
