@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { newSecret } from "../../src/net/secret_file.ts";
 import { fileHolderHint, portHolderHint } from "../../src/os/resource_holder.ts";
 import { RunningProcess, runToEnd } from "../cli/processes.ts";
 import { freePort } from "../free_ports.ts";
@@ -77,16 +78,23 @@ for (const command of ["gossip", "tokenring"]) {
   });
 }
 
-linuxTest("a ring node names a suspended predecessor", async () => {
-  using folder = new TemporaryFolder();
-  const { start } = withMachines(`${folder}`);
-  await using first = start("tokenring", "a", "--start-quorum", "all");
-  await first.complaint(/needs all machines/);
-  assert.doesNotMatch(first.stderr, /warning/);
-  first.kill("SIGSTOP");
-  await using second = start("tokenring", "a", "--start-quorum", "all");
-  await second.complaint(new RegExp(`run: kill -9 ${first.pid}\\n`));
-});
+for (const group of ["open", "closed"]) {
+  linuxTest(`a ring node names its suspended predecessor, if the group is ${group}`, async () => {
+    using folder = new TemporaryFolder();
+    const { start } = withMachines(`${folder}`);
+    const args = ["tokenring", "a", "--start-quorum", "all"];
+    if (group === "closed") {
+      Deno.writeTextFileSync(`${folder}/group.key`, newSecret(null), { mode: 0o600 });
+      args.push("--secret-file", "group.key");
+    }
+    await using first = start(...args);
+    await first.complaint(/needs all machines/);
+    assert.doesNotMatch(first.stderr, /warning/);
+    first.kill("SIGSTOP");
+    await using second = start(...args);
+    await second.complaint(new RegExp(`run: kill -9 ${first.pid}\\n`));
+  });
+}
 
 for (const command of ["chat", "gossip", "tokenring", "member"]) {
   linuxTest(`${command} names a forgotten process that answers through its NAT`, async () => {

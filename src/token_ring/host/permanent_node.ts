@@ -6,7 +6,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { identifyServer } from "../../net/identify_server.ts";
-import { portInUseHint } from "../../net/tcp_errors.ts";
+import { isUnreachable, portInUseHint } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
 import { isAddressInUse, localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
@@ -77,8 +77,9 @@ async function probePortOwner(
   let client: RingClient;
   try {
     client = await RingClient.connect(address);
-  } catch {
-    return "nobody";
+  } catch (error) {
+    // A suspended process doesn't finish the handshake of a closed group.
+    return isUnreachable((error as Error).cause ?? error) ? "unknown" : "nobody";
   }
   try {
     const status = await client.tryStatus();
