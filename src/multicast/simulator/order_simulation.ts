@@ -503,7 +503,11 @@ export class OrderSimulation extends Simulation {
   #heal(): void {
     this.#observer?.onHeal?.(this.virtualMs);
     if (this.#slowSlots.size > 0) this.#faultFreeTracker.recordFaultEnd(this.time.now);
-    this.#network.heal();
+    // Liveness needs a failure detector that is eventually accurate. Jitter near the timeout ends
+    // every view early, and behind a standing queue no view then lasts long enough to finish.
+    const { failureTimeoutMs } = this.#membershipOptions;
+    const limitsJitter = this.#options.standingQueueMs !== undefined && failureTimeoutMs !== null;
+    this.#network.heal(limitsJitter ? failureTimeoutMs / 10 : Infinity);
     this.#faultInjector.notifyExits();
   }
 

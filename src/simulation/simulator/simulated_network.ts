@@ -59,7 +59,7 @@ export class SimulatedNetwork {
   readonly #options: SimulatedNetworkOptions;
   #size: number;
   readonly #random: Random;
-  readonly #meanExtraDelayMs: Millis;
+  #meanExtraDelayMs: Millis;
   /** The links of the topology that have been used. Like the next two maps, it is by `linkKey`. */
   readonly #links = new Map<number, SimulatedLink>();
   /** The number of calls of `cut` that are in effect on each link. */
@@ -233,8 +233,11 @@ export class SimulatedNetwork {
   /**
    * Stops all random loss, duplication, reordering, clogs and firewalls. After `cut`, a link stays
    * cut until the caller restores it.
+   *
+   * @param maxJitterMs Limits the mean of a delay's random part from now on.
    */
-  heal(): void {
+  heal(maxJitterMs: Millis = Infinity): void {
+    this.#meanExtraDelayMs = Math.min(this.#meanExtraDelayMs, maxJitterMs);
     this.#isHealed = true;
     this.#cloggedUntil.clear();
     this.#firewalls = [];

@@ -39,6 +39,16 @@ Deno.test("no datagram arrives at the instant that it is sent", () => {
   assert.deepEqual(arrivals(network, 0, 1, 5), [6]);
 });
 
+Deno.test("healing keeps the jitter, unless it is given a lower limit", () => {
+  const meanAfterHealing = (maxJitterMs?: number) => {
+    const { network } = makeNetwork({ delayMinMs: 10, delayMeanMs: 40 });
+    network.heal(maxJitterMs);
+    const delays = Array.from({ length: 20_000 }, () => arrivals(network, 0, 1, 0)[0]! / 1000);
+    return Math.round(delays.reduce((a, b) => a + b) / delays.length / 5) * 5;
+  };
+  assert.deepEqual([undefined, 100, 5].map(meanAfterHealing), [40, 40, 15]);
+});
+
 Deno.test("delays have their minimum, their mean and a tail", () => {
   const { network } = makeNetwork({ delayMinMs: 10, delayMeanMs: 40 });
   const delays = Array.from({ length: 20_000 }, () => arrivals(network, 0, 1, 0)[0]! / 1000);
