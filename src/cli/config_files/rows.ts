@@ -30,13 +30,16 @@ export interface Row {
 export const SEPARATORS = ["|", ";", ",", "\t", " "] as const;
 export type Separator = (typeof SEPARATORS)[number];
 
+/** Matches a quoted cell of RFC 4180. It may contain line breaks. */
+const CSV_QUOTED = '"[^"]*(?:""[^"]*)*"';
+
 /**
  * Matches a quoted value. As in spreadsheets, a doubled quote is an escaped quote. The value must
- * not contain any other quote, because the regex would try each one as a new opening quote, and
- * backtracking on a long line would take minutes.
+ * not contain any other quote that could open it, because the regex would try each one as a new
+ * opening quote, and backtracking on a long line would take minutes.
  */
 const QUOTED_VALUE = "(?<![^\\s,;:=])" +
-  `(?:["“”„](?:[^"“”„]|"")*["“”]|['‘’‚][^'‘’‚]*['‘’])` + "(?![^\\s,;:=])";
+  `(?:${CSV_QUOTED}|["“”„](?:[^"“”„]|"")*["“”]|['‘’‚][^'‘’‚]*['‘’])` + "(?![^\\s,;:=])";
 
 const QUOTED_OR_HASH = new RegExp(`${QUOTED_VALUE}|#`, "gu");
 const FULLY_QUOTED = new RegExp(`^${QUOTED_VALUE}$`, "u");
@@ -54,6 +57,35 @@ export const EMPTY_ROW = /^[\s,;"]*$/;
 /** Splits text at LF, CRLF or CR. */
 export function splitLines(text: string): readonly string[] {
   return text.replace(/^\uFEFF/, "").split(/\r\n|\n|\r/);
+}
+
+/** Matches a whole row of RFC 4180, with any separator that spreadsheets write, or else a line. */
+const CSV_ROW = new RegExp(
+  [",", ";", "\t"].map((separator) => {
+    const cell = `(?:${CSV_QUOTED} *|[^"\n${separator}]*)`;
+    return `(?<![^\n])${cell}(?:${separator}${cell})*(?![^\n])`;
+  }).join("|") + "|(?<![^\n])[^\n]+",
+  "g",
+);
+
+/**
+ * Like `splitLines`, but a row whose quoted cells have line breaks stays in one piece. Empty
+ * strings take the place of its further lines, so that an index still gives the line number.
+ */
+export function splitRows(text: string): readonly string[] {
+  return (splitLines(text).join("\n").match(CSV_ROW) ?? [])
+    .flatMap((row) => row.split("\n").fill("").with(0, row));
+}
+
+/** Replaces each quoted value with a letter, so that only the row's own syntax remains. */
+export function maskQuoted(text: string): string {
+  return text.replace(QUOTED_OR_HASH, (match) => match === "#" ? match : "x");
+}
+
+/** Whether a cell starts with a quote that nothing closes. After a space, it may be a shell's. */
+export function hasUnclosedCell(row: string, separator: Separator): boolean {
+  const delimiter = separator === "," || separator === ";" ? separator : "\t";
+  return new RegExp(`^(?:[^"]*${delimiter})? *"(?:[^"]|"")*$`).test(maskQuoted(row));
 }
 
 /** Returns the non-empty lines. */
@@ -125,9 +157,11 @@ export function nonEmptyCells(text: string, separator: Separator): readonly stri
   return splitCells(text, separator).map(trim).filter((value) => value !== "");
 }
 
-/** Removes the quotes if the whole text is quoted. */
+/** Removes the quotes if the whole text is quoted, and trims a value of several lines. */
 export function unquote(text: string): string {
-  return FULLY_QUOTED.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text;
+  if (!FULLY_QUOTED.test(text)) return text;
+  const value = text.slice(1, -1).replaceAll('""', '"');
+  return value.includes("\n") ? trim(value) : value;
 }
 
 /**

@@ -8,6 +8,8 @@ import { describeAmbiguousComment, stripComment, type TableLayout, type Warn } f
 import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import {
   findHashes,
+  hasUnclosedCell,
+  maskQuoted,
   nonEmptyCells,
   parseRow,
   type Row,
@@ -15,8 +17,8 @@ import {
   SEPARATORS,
   splitCells,
   splitFirstCells,
-  splitLines,
   splitPair,
+  splitRows,
   trim,
   unquote,
 } from "./rows.ts";
@@ -45,7 +47,7 @@ const MAX_ROW_LENGTH = 10_000;
 /**
  * Yields the entries of a text in order.
  *
- * @throws {SyntaxError} with file and line, if a line is too long, or an entry precedes the header.
+ * @throws {SyntaxError} with file and line, for a long line, an open quote or a misplaced entry.
  */
 export function* parseTable<Field extends string>(
   text: string,
@@ -53,7 +55,7 @@ export function* parseTable<Field extends string>(
   schema: FileSchema<Field>,
   { isValid, warn }: TableCallbacks,
 ): Generator<RawEntry> {
-  const allLines = splitLines(text).map((rawLine, i) => limitLineLength(rawLine, i + 1, fileName));
+  const allLines = splitRows(text).map((rawLine, i) => limitLineLength(rawLine, i + 1, fileName));
   const lines = blankTitles(allLines, fileName, schema, { isValid, warn });
   const header = findHeader(lines, schema);
   const toEntry = (row: Row): RawEntry => ({
@@ -78,8 +80,15 @@ export function* parseTable<Field extends string>(
       isEntry,
     };
     const { row, isAmbiguous } = stripComment(rawLine, i + 1, layout, schema);
-    if (isAmbiguous) warn(describeAmbiguousComment(row, fileName));
+    if (isAmbiguous || row.comment.includes("\n")) warn(describeAmbiguousComment(row, fileName));
     if (!HAS_CONTENT.test(row.text)) continue;
+    if (hasUnclosedCell(row.text, separator)) {
+      throw new SyntaxError(`${fileName}:${row.line}: a " isn't closed at the end of its cell`);
+    }
+    const isFullRow = (part: string) => part.split(separator).length >= layout.columnNames.length;
+    if (row.text.includes("\n") && rawLine.split("\n").every(isFullRow)) {
+      warn(`${fileName}:${row.line}: a quoted cell includes the next line, which looks like a row`);
+    }
     if (header === null || row.line > header.line) rows.push(row);
     else if (isEntry(row)) {
       // Space-separated words may be either an entry or a heading.
@@ -401,7 +410,7 @@ function appendExtraCells<Field extends string>(
  */
 function detectSeparator(text: string, columnCount: number): Separator {
   const separatesColumns = (separator: Separator) => {
-    const values = nonEmptyCells(text, separator);
+    const values = nonEmptyCells(maskQuoted(text), separator);
     return values.length >= columnCount &&
       values.slice(0, columnCount - 1).every((value) => !/\s/.test(value));
   };

@@ -173,7 +173,7 @@ function looksLikeJoinedLines({ test: { command } }: Submission): boolean {
 }
 
 function parseName(entry: Entry<Field>): string {
-  return entry.get("name").replace(/:$/, "").normalize();
+  return entry.get("name").replace(/:$/, "").replace(/ ?\n+ ?/g, " ").normalize();
 }
 
 function parseSubmissions(

@@ -282,3 +282,65 @@ ioTest("a student's own scenario has the class's column, unless it is a further 
     "sockets --scenario s.json",
   ]);
 });
+
+Deno.test("a quoted cell may have line breaks, separators and any quotes", async () => {
+  const rows = [
+    ["student", "notes\n", "command"],
+    ["Ada Byron\nBen Okoro\n", 'late,\n\n# see "mail";\tor “chat”\nlater', "./a\n--fast"],
+    ["Cem “C”, Jr.", '"', "sh -c 'make\n./c'"],
+    ["O'Brien", "", "./d"],
+  ];
+  const found = [
+    "Ada Byron Ben Okoro: ./a --fast",
+    "Cem “C”, Jr.: sh -c make\n./c",
+    "O'Brien: ./d",
+  ];
+  for (const separator of [",", ";", "\t"]) {
+    for (const needsQuotes of [/^/, new RegExp(`["\n${separator}]`)]) {
+      const formatCell = (cell) =>
+        needsQuotes.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+      const lines = rows.map((row) => row.map(formatCell).join(separator));
+      const ends = ["\n", "\r\n", "\r"].map((end) => lines.join("\n").replaceAll("\n", end));
+      for (const text of [`\ufeff${lines.join("\r\n")}\r\n`, ...ends]) {
+        assert.deepEqual(await readWithWarnings(text, "echo"), { found, warnings: [] }, text);
+        await assert.rejects(read(`${text.trimEnd()}\n${lines[3]}`, "echo"), /:13: .* line 12\)/);
+      }
+    }
+  }
+});
+
+Deno.test("a quoted name needs no header line", async () => {
+  const { found } = await readWithWarnings('"Ada\nBen",python3 a.py\n"Cem, Jr.";./c 1', "echo");
+  assert.deepEqual(found, ["Ada Ben: python3 a.py", "Cem, Jr.: ./c 1"]);
+});
+
+Deno.test("a cell whose quote isn't closed is an error in its line", async () => {
+  for (const row of ['"ben,./b,', 'ben,./b,"late', '"ben,./b,"late"', 'ben,./b,"a ""b""']) {
+    for (const separator of [",", ";", "\t"]) {
+      const text = `name,command,notes\nada,./a,"1\n2"\n${row}\ncem,./c,"ok"`;
+      await assert.rejects(read(text.replaceAll(",", separator), "echo"), {
+        message: `class.txt:4: a " isn't closed at the end of its cell`,
+      });
+    }
+  }
+});
+
+Deno.test("stray quotes that swallow a row cause a warning", async () => {
+  for (
+    const text of ['name,command,notes\nada,./a,"\nben,./b,"', '\nada ./a # x,"y\nben ./b # z"']
+  ) {
+    const { found, warnings } = await readWithWarnings(text, "echo");
+    assert.deepEqual(found, ["ada: ./a"]);
+    assert.match(warnings.join(), /^f:2: .*(looks like a row|is treated as a comment)/);
+  }
+});
+
+Deno.test("a shell's quotes, apostrophes and comments join no lines", async () => {
+  const text = String.raw`o'brien cut -d"," # she said, "it works
+d'arcy tr -d 'a,"' # on my machine"
+ada ./a "x;" \"`;
+  assert.deepEqual(await readWithWarnings(text, "echo"), {
+    found: ["o'brien: cut -d,", `d'arcy: tr -d a,"`, 'ada: ./a x; "'],
+    warnings: [],
+  });
+});
