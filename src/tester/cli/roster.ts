@@ -28,6 +28,7 @@ import {
   givenOptions,
   hasScenario,
   parseTestFlags,
+  spellAsTyped,
   type TestFlags,
   type TestSpec,
 } from "./test_options.ts";
@@ -107,15 +108,16 @@ export async function parseRoster(
   const lastColumn = hasScenario(commonFlags) ? "folder" : "command";
   const schema = rosterSchema(workload ? ["name", lastColumn] : ["name", "workload", "command"]);
   const submissions = new Map<string, Submission>();
-  const parseEntry = (entry: Entry<Field>) =>
-    parseSubmissions(entry, dirname(path), workload, commonFlags);
+  const spellings = new Map<string, string>();
+  const parseEntry = (entry: Entry<Field>, knownSpellings = new Map<string, string>()) =>
+    parseSubmissions(entry, dirname(path), workload, commonFlags, knownSpellings);
   const firstLineByName = new Map<string, number>();
   for (const entry of await readEntries(text, path, schema, { check: parseEntry, warn })) {
     withErrorLocation(`${path}:${entry.line}`, () => {
       const command = entry.find("command") ?? "";
       if (/[^\\][,;]$/.test(command)) warn(describeTrailingSeparator(command, entry.line, path));
       firstLineByName.getOrInsert(parseName(entry), entry.line);
-      for (const submission of parseEntry(entry)) {
+      for (const submission of parseEntry(entry, spellings)) {
         const earlier = submissions.getOrInsert(
           `${submission.name}\n${submission.column}`,
           submission,
@@ -176,11 +178,13 @@ function parseName(entry: Entry<Field>): string {
   return entry.get("name").replace(/:$/, "").replace(/ ?\n+ ?/g, " ").normalize();
 }
 
+/** @param spellings Each column's name as its first line spells it, by its standard spelling. */
 function parseSubmissions(
   entry: Entry<Field>,
   baseFolder: string,
   fixedWorkload: TestWorkload | undefined,
   commonFlags: TestFlags,
+  spellings: Map<string, string>,
 ): Submission[] {
   const name = parseName(entry);
   const workloadList = fixedWorkload === undefined
@@ -191,7 +195,7 @@ function parseSubmissions(
   if (workloads.length === 0) {
     throw new SyntaxError(`expected a workload, found ${quote(workloadList)}`);
   }
-  const { command, lineOptions } = parseCommand(entry, commonFlags);
+  const { command, options, lineOptions } = parseCommand(entry, commonFlags);
   if (
     fixedWorkload !== undefined &&
     [...WORKLOADS, fixedWorkload].some((workload) => workload === command[0])
@@ -228,9 +232,13 @@ function parseSubmissions(
       asSyntaxError(() => checkTest(test));
       // Like a command, these two say how to run the program, and not what it must do.
       const claims = { ...lineOptions, roles: [], oneHost: false };
-      const column = commandLine([workload, ...formatFlags(claims)]);
+      const nameColumn = (flags: TestFlags): string => {
+        const args = [workload, ...formatFlags(flags)];
+        return spellings.getOrInsert(commandLine(args), commandLine(spellAsTyped(args, options)));
+      };
+      const column = nameColumn(claims);
       const classColumn = hasScenario(commonFlags) && lineOptions.scenario !== undefined
-        ? commandLine([workload, ...formatFlags({ ...claims, scenario: undefined })])
+        ? nameColumn({ ...claims, scenario: undefined })
         : null;
       return { name, column, classColumn, folder, test, line: entry.line };
     },
@@ -262,7 +270,7 @@ function findOptions(entry: Entry<Field>, commonFlags: TestFlags): string {
 function parseCommand(
   entry: Entry<Field>,
   commonFlags: TestFlags,
-): { command: string[]; lineOptions: TestFlags } {
+): { command: string[]; options: string[]; lineOptions: TestFlags } {
   const optionCell = splitCommand(findOptions(entry, commonFlags));
   const tokens = splitCommand(entry.find("command") ?? "");
   const optionsEnd = tokens[0]?.startsWith("-") ? [...tokens, "--"].indexOf("--") : undefined;
@@ -277,5 +285,5 @@ function parseCommand(
     throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
   }
   rejectShellOperators(command.slice(1));
-  return { command, lineOptions: parseTestFlags(options) };
+  return { command, options, lineOptions: parseTestFlags(options) };
 }

@@ -22,7 +22,7 @@ import {
   toggle,
   valueOption,
 } from "../../cli/options.ts";
-import { parseOptions } from "../../cli/parse_options.ts";
+import { parseOptions, useTypedNames } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { intervalFaults, pointFaults, shapedPartitions } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
@@ -537,6 +537,11 @@ export function formatFlags(flags: Partial<TestFlags>): string[] {
   });
   const toggles = Object.entries(TOGGLES).filter(([field]) => flags[field as keyof typeof TOGGLES]);
   return [...args, ...toggles.map(([, name]) => name)];
+}
+
+/** Spells each option in `args` as `typed` does. Values stay as they are. */
+export function spellAsTyped(args: readonly string[], typed: readonly string[]): string[] {
+  return args.map((arg) => /^--\S+$/.test(arg) ? useTypedNames(arg, FLAGS_COMMAND, typed) : arg);
 }
 
 /** Returns the arguments after `mpcomm` that run a test, with extra options. */

@@ -344,3 +344,24 @@ ada ./a "x;" \"`;
     warnings: [],
   });
 });
+
+Deno.test("a test's name spells its options as the first line with that test does", async () => {
+  const options = parseOptions(command, ["broadcast", "--grade", "f"]);
+  const columnsOf = async (text) =>
+    (await parseRoster(text, "f", "broadcast", options)).map(({ column }) => column);
+  for (
+    const typed of [
+      "--peers 3 --time 1s --neighbors line",
+      "--nodes 3 --time-limit 1s --neighbours line",
+      "--node-count 3 --topology 'my --peers file'",
+    ]
+  ) assert.deepEqual(await columnsOf(`ada ${typed} -- ./a --nodes`), [`broadcast ${typed}`]);
+  const text =
+    "#x --peers 3 -- ./x\nada --nodes=3 -- ./a\nben --peers 3 -- ./b\ncem --peers 2 -- c";
+  assert.deepEqual(await columnsOf(text), [
+    "broadcast --nodes 3",
+    "broadcast --nodes 3",
+    "broadcast --peers 2",
+  ]);
+  await assert.rejects(columnsOf(`${text}\nada --peers 3 -- ./a`), /:5: duplicate entry/);
+});
