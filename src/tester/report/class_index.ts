@@ -23,7 +23,8 @@ export interface ClassIndex extends ClassResults {
 const STYLE = `
 .grades tbody tr + tr > *, .grades tfoot tr > * { border-top: 1px solid var(--line); }
 .grades tr > * { padding-right: 16px; }
-.grades tbody th { min-width: 12ch; max-width: 40ch; overflow-wrap: anywhere; }
+bdi { overflow-wrap: anywhere; }
+.grades bdi { display: block; width: max-content; max-width: min(60ch, 90vw); }
 .grades td { white-space: nowrap; }
 .grades thead th { white-space: normal; vertical-align: bottom; }
 .grades a { color: inherit; }

@@ -113,6 +113,36 @@ browserTest(
   },
 );
 
+browserTest("long names neither break in a class's table nor widen the page", async (browser) => {
+  const columns = Array.from({ length: 12 }, (_, i) => `test ${i}`);
+  const result = {
+    verdict: "inconclusive",
+    reason: "slow",
+    page: null,
+    checks: new Map(),
+    warnings: [],
+  } as const;
+  const results = new Map(columns.map((column) => [column, result]));
+  const names = ["Anne-Marie Schmidt-Leutheusser", "ada.lovelace@cs.example.org", "x".repeat(200)];
+  const students = names.map((name) => ({ name, results }));
+  const html = renderClassIndex(
+    { title: "Grades", columns, students, csvFile: null, provenance: report.provenance },
+    (await loadReportAssets()).style,
+  );
+  for (const screen of [PROJECTOR, PHONE]) {
+    const page = await browser.open(await browser.saveHtml(html), screen);
+    const lineCounts = await page.evaluate<number[]>(
+      `[...document.querySelectorAll(".grades bdi")].map((name) => {
+      const range = new Range();
+      range.selectNodeContents(name);
+      return range.getClientRects().length;
+    })`,
+    );
+    assert.deepEqual(lineCounts.map((count) => count > 1), [false, false, true]);
+    await assertOnFirstScreen(page);
+  }
+});
+
 browserTest("lanes with long names show their numbers", async (browser) => {
   const lanes = ["participant0", "participant1", "participant2"];
   const page = await browser.openReport(
