@@ -6,7 +6,7 @@
  * delay the others.
  */
 
-import { rm } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
@@ -304,6 +304,9 @@ async function gradeSubmission(
       `${folder}: ${describeFileError(error)}`,
     );
   }
+  // Look first, since the program may write files. Hidden ones, such as .git, are no solution.
+  const isEmpty = (await readdir(folder).catch(() => null))?.every((file) => file.startsWith("."));
+  const note = isEmpty ? "the folder is empty: " : "";
   // The test runs in another folder, so a topology file needs an absolute path.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
   const args = testArgs(
@@ -345,7 +348,7 @@ async function gradeSubmission(
     const isProgramMissing = /^(?:Command not found|Can't run)/.test(reason);
     return gradeWithoutRun(
       isProgramMissing ? "wrong" : "inconclusive",
-      reason || `its test exited with code ${code}`,
+      note + (reason || `its test exited with code ${code}`),
     );
   }
   const event = JSON.parse(verdictLine);
@@ -354,7 +357,7 @@ async function gradeSubmission(
   return {
     verdict,
     property,
-    sentence,
+    sentence: sentence && note + sentence,
     advice,
     stderr: event.stderr ?? witness?.stderr ?? [],
     runs,

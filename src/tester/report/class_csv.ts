@@ -23,10 +23,12 @@ const PLAIN_INTEGER = /^(?:0|[1-9]\d{0,10})$/;
 const CONSTANT = /^(?:true|false|#N\/A|#[A-Z/0]+[!?])$/i;
 /** Spreadsheets may skip the blanks before a formula. */
 const FORMULA = /^\s*[-+=@]/;
+/** Matches a long reason. Its start says what happened, and its end has the program's own error. */
+const LONG_REASON = /^(.{200}).{4,}(.{200})$/su;
 
 /**
- * Formats the file. A test or a check that a student doesn't have is an empty cell. The last column
- * exists only if there are warnings.
+ * Formats the file. A test or a check that a student doesn't have is an empty cell. The column of
+ * warnings exists only if there are any.
  */
 export function formatClassCsv(results: ClassResults): string {
   const { columns, students } = results;
@@ -40,6 +42,7 @@ export function formatClassCsv(results: ClassResults): string {
     ...columns,
     ...checks.map(({ title }) => asText(title)),
     ...hasWarnings ? ["warnings"] : [],
+    "reason",
   ];
   const rows = students.map((student, row) => [
     asText(student.name),
@@ -48,6 +51,7 @@ export function formatClassCsv(results: ClassResults): string {
     ...columns.map((column) => student.results.get(column)?.verdict ?? null),
     ...checks.map(({ cells }) => cells[row]),
     ...hasWarnings ? [asText(warnings[row]!.join(" "))] : [],
+    asText(listReasons(student).join(" ")),
   ]);
   return stringify([header, ...rows], {
     bom: true,
@@ -61,6 +65,12 @@ function listWarnings({ results }: StudentResults): string[] {
   return [...results].flatMap(([column, { warnings }]) =>
     warnings.map((text) => results.size > 1 ? `${column}: ${text}` : text)
   );
+}
+
+function listReasons({ results }: StudentResults): string[] {
+  return [...results].flatMap(([column, { reason }]) =>
+    reason === null ? [] : results.size > 1 ? `${column}: ${reason}` : reason
+  ).map((text) => text.replace(LONG_REASON, "$1...$2"));
 }
 
 /** Puts an apostrophe before text that a spreadsheet would evaluate or convert, even in quotes. */

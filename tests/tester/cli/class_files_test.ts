@@ -38,7 +38,37 @@ pythonTest("the index links to each student's page, which has the student's name
   assert.match(index, /5 students, 5 tests: 1 right, 4 wrong, 0 inconclusive/);
   assert.match(index, /<code>mpcomm test --grade \S+ --report \S+ --timeout 1m --seed \d+</);
   assert.match(read(folder, "_b_山-echo.html"), /<title>\.\.\/&#60;b&#62;山, echo: false - mpcomm/);
-  assert.match(read(folder, "grades.csv"), /"index",1,1,"right",\r\n[^]*"x",0,1,,"wrong"\r\n$/);
+  assert.match(
+    read(folder, "grades.csv"),
+    /"index",1,1,"right",,""\r\n[^]*"x",0,1,,"wrong","there is no command\."\r\n$/,
+  );
+});
+
+pythonTest("the CSV file tells an empty submission from a problem of the set-up", async () => {
+  using folder = new TemporaryFolder();
+  Deno.mkdirSync(`${folder}/empty/.git`, { recursive: true });
+  const python = `${PYTHON.join(" ")} echo.py`;
+  const rows = [
+    [`gone;${python}`, /gone: no such file or folder/],
+    [`empty;${python}`, /,"the folder is empty: n0 exited/],
+    ["empty;./node", /,"the folder is empty: Command not found/],
+    [`.;${python}`, /,"n0 exited .*echo\.py/],
+    [".;no-such-python echo.py", /,"Command not found: no-such-python/],
+  ] as const;
+  const lines = rows.map(([row], i) => `s${i};${row}`);
+  Deno.writeTextFileSync(`${folder}/class.csv`, ["name;folder;command", ...lines].join("\n"));
+  await runToEnd([
+    "test",
+    "echo",
+    "--grade",
+    `${folder}/class.csv`,
+    "--report",
+    `${folder}`,
+    "--timeout",
+    "60s",
+  ]);
+  const [, ...grades] = read(folder, "grades.csv").split("\r\n");
+  for (const [i, [, reason]] of rows.entries()) assert.match(grades[i], reason);
 });
 
 testWith("a Unix-only command")(
@@ -52,7 +82,11 @@ testWith("a Unix-only command")(
       assert.match(stderr, /grades\.csv wasn't written by mpcomm.* is mpcomm-grades\.csv/);
       assert.equal(read(folder, "grades.csv"), `name;workload;command\n${name};echo;\n`);
       assert.equal(read(folder, "index.html"), "<!DOCTYPE html>mine");
-      assert.ok(read(folder, "mpcomm-grades.csv").endsWith(`"echo"\r\n"${name}",0,1,"wrong"\r\n`));
+      assert.ok(
+        read(folder, "mpcomm-grades.csv").endsWith(
+          `"reason"\r\n"${name}",0,1,"wrong","there is no command."\r\n`,
+        ),
+      );
       assert.ok(read(folder, "mpcomm-index.html").includes(`<bdi>${name}</bdi>`));
     }
     Deno.writeTextFileSync(`${folder}/mpcomm-grades.csv`, "name,right,tests,echo,my notes\n");

@@ -16,7 +16,10 @@ function classOf(
 }
 
 function assertCell(name: string, cell: string): void {
-  assert.equal(formatClassCsv(classOf(name)), `${CSV_PREFIX}"echo"\r\n${cell},0,1,"wrong"\r\n`);
+  assert.equal(
+    formatClassCsv(classOf(name)),
+    `${CSV_PREFIX}"echo","reason"\r\n${cell},0,1,"wrong",""\r\n`,
+  );
 }
 
 Deno.test("a name that a spreadsheet would evaluate or convert gets an apostrophe", () => {
@@ -55,9 +58,23 @@ Deno.test("checks and warnings follow the verdicts, as text", () => {
   const ada = classOf("ada", "sockets", "", null, fields);
   const students = [...ada.students, ...classOf("ben", "sockets").students];
   assert.deepEqual(formatClassCsv({ ...ada, students }).split("\r\n"), [
-    `${CSV_PREFIX}"sockets","'=1","b","warnings"`,
-    `"ada",0,1,"wrong","right","wrong","'-x. y."`,
-    `"ben",0,1,"wrong",,,""`,
+    `${CSV_PREFIX}"sockets","'=1","b","warnings","reason"`,
+    `"ada",0,1,"wrong","right","wrong","'-x. y.",""`,
+    `"ben",0,1,"wrong",,,"",""`,
     "",
   ]);
+});
+
+Deno.test("the last column has the reasons, as text, and both ends of a long one", () => {
+  const resultOf = (reason) => classOf("", "echo", reason).students[0].results.get("echo")!;
+  const long = `start ${"😀".repeat(5000)} Error: cause`;
+  const students = [
+    { name: "ada", results: new Map([["echo", resultOf("=1+1")]]) },
+    { name: "ben", results: new Map([["echo", resultOf("a.")], ["kafka", resultOf("b.")]]) },
+    { name: "cem", results: new Map([["echo", resultOf(null)], ["kafka", resultOf(long)]]) },
+  ];
+  const [, ada, ben, cem] = formatClassCsv({ columns: ["echo", "kafka"], students }).split("\r\n");
+  assert.equal(ada, `"ada",0,1,"wrong",,"'=1+1"`);
+  assert.equal(ben, `"ben",0,2,"wrong","wrong","echo: a. kafka: b."`);
+  assert.match(cem, /,"kafka: start 😀{187}\.\.\.😀{187} Error: cause"$/u);
 });
