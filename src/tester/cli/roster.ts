@@ -63,7 +63,7 @@ type Field = "name" | "workload" | "options" | "folder" | "command" | "email";
 function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
   return new FileSchema({
     fields: {
-      name: ["student", "team", "group", "author", "who", "id"],
+      name: ["student", "student name", "team", "group", "author", "who", "id"],
       workload: ["workloads", "test", "task", "exercise"],
       options: ["option"],
       folder: ["directory", "dir"],
@@ -279,7 +279,7 @@ function parseCommand(
   const hasRoles = hasScenario(commonFlags) ||
     options.some((word) => /^--(?:scenario|assignment)(?:=|$)/.test(word));
   // An empty spreadsheet cell means that the student has submitted nothing.
-  const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
+  const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:"")?(?:,|$)/.test(entry.text);
   if (!command[0] && !isEmpty && !hasRoles) {
     entry.get("command"); // Throws a better error if the column is missing.
     throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");

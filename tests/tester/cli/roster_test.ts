@@ -365,3 +365,11 @@ Deno.test("a test's name spells its options as the first line with that test doe
   ]);
   await assert.rejects(columnsOf(`${text}\nada --peers 3 -- ./a`), /:5: duplicate entry/);
 });
+
+Deno.test("a heading may wrap, and an empty command may be quoted", async () => {
+  const { found } = await readWithWarnings(
+    '"Student\nname","command"\n"Ada","./a"\n"Ben",""',
+    "echo",
+  );
+  assert.deepEqual(found, ["Ada: ./a", "Ben: "]);
+});
