@@ -546,6 +546,7 @@ import "./simulation/simulator/tcp_flow_test.ts";
 import "./simulation/simulator/trace_hash_test.ts";
 import "./simulation/simulator/virtual_time_test.ts";
 import "./tester/checkers/sockets/check_sockets_test.ts";
+import "./tester/checkers/sockets/set_up_test.ts";
 import "./tester/checkers/transactions_test.ts";
 import "./tester/checkers/workloads_test.ts";
 import "./tester/cli/roster_test.ts";

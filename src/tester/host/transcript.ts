@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { truncate } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { StderrLine, TranscriptData } from "../history/run_history.ts";
-import { findErrorLine, shortenStackTraces } from "../protocol/crash_output.ts";
+import { EXCEPTION_MARKERS, findErrorLine, shortenStackTraces } from "../protocol/crash_output.ts";
 import type { Flight } from "../protocol/run_record.ts";
 import { LineSplitter } from "../wire/node_lines.ts";
 
@@ -28,15 +28,6 @@ const MAX_STDERR_LINE_LENGTH = 2000;
 
 /** How much of the end of stderr is kept. */
 const TAIL_BYTES = 4096;
-
-/** How Python, Java, Go, Rust and Ruby start the report of an uncaught exception. */
-const EXCEPTION_MARKERS = [
-  "Traceback (most recent",
-  "Exception in thread",
-  "panic: ",
-  "panicked at",
-  "terminated with exception",
-];
 
 /** Lines of a node's stderr that may explain a failure. */
 export interface StderrExcerpt {

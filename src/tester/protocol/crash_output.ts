@@ -9,16 +9,35 @@ const GO_PANIC = /^(?:panic|fatal error): /;
 /** The lines that Node.js and Rust print after an exception. */
 const TRAILER = /^(?:\}$|Node\.js v\d|note: .*RUST_BACKTRACE|stack backtrace:)/;
 
-/** How the C library, Python, Java and Node.js say that a file doesn't exist. */
-const NOT_FOUND =
-  /no such file|no module named|ClassNotFound|load main class|access jarfile|cannot find module/i;
+/** How Python, Java, Go, Rust and Ruby start the report of an uncaught exception. */
+export const EXCEPTION_MARKERS = [
+  "Traceback (most recent",
+  "Exception in thread",
+  "panic: ",
+  "panicked at",
+  "terminated with exception",
+];
+
+const STACK_TRACE = /^Traceback |^\s+at .*:\d|^panic: |panicked at/m;
+const EXCEPTION_CLASS = /\w(?:Error|Exception)\b/;
 
 /** How many lines are kept at each end of a long stack trace. */
 const KEPT_FRAME_LINES = 4;
 
 /** Whether a text has a stack trace, or names a class such as `KeyError` or `IOException`. */
 export function hasException(stderr: string): boolean {
-  return /\w(?:Error|Exception)\b|^Traceback |^\s+at .*:\d|^panic: |panicked at/m.test(stderr);
+  return EXCEPTION_CLASS.test(stderr) || STACK_TRACE.test(stderr);
+}
+
+export function hasUncaughtException(stderr: string): boolean {
+  return EXCEPTION_MARKERS.some((marker) => stderr.includes(marker));
+}
+
+/** Returns the lines that name the exceptions of stack traces, caught or not. */
+export function findExceptions(lines: readonly string[]): string[] {
+  if (!lines.some((line) => STACK_TRACE.test(line))) return [];
+  const named = lines.filter((line) => EXCEPTION_CLASS.test(line) && !FRAME.test(line));
+  return named.length > 0 ? named : [findErrorLine(lines) ?? lines[0]!];
 }
 
 /** Returns the last line that isn't part of a stack trace, which usually names the exception. */
@@ -35,17 +54,5 @@ export function shortenStackTraces(lines: readonly string[]): string[] {
   return lines.flatMap((line, i) => {
     if (!isOmitted(i)) return line;
     return isOmitted(i - 1) ? [] : "  ...";
-  });
-}
-
-/** Returns the words of a command that stderr mentions in an error about a missing file. */
-export function findArgumentsNotFound(args: readonly string[], stderr: string): string[] {
-  const normalize = (text: string): string => `${text.replace(/[\s"'`:]+/g, " ")} `;
-  const errors = stderr.split("\n").filter((line) => NOT_FOUND.test(line)).map(normalize);
-  // An argument may be a shell's command line. A number may be that of the error.
-  const words = [...args, ...args.flatMap((arg) => arg.split(/\s+/))];
-  return words.filter((word) => /\p{L}/u.test(word)).filter((word) => {
-    const path = normalize(word.replace(/^(?:\.+\/)+/, ""));
-    return errors.some((line) => line.includes(` ${path}`) || line.includes(`/${path}`));
   });
 }

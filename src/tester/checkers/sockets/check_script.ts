@@ -2,7 +2,8 @@
  * Turns the outcomes of a script's steps into a finding for each named check.
  *
  * Teachers give partial credit by these findings, so one bug should fail one check. If a word is
- * missing or a log has stalled, the first check fails, and later ones that need it are inconclusive.
+ * missing, a log has stalled or a program has exited, the first check fails, and later ones that
+ * need it are inconclusive.
  */
 
 import { CHECK_PREFIX } from "../../../base/property_title.ts";
@@ -18,6 +19,8 @@ const MAX_SHOWN_STEPS = 40;
 
 const TIMEOUT_ADVICE = "If the program is just slow, increase --timeout";
 const PATTERN_ADVICE = "If some lines are debug output, select the others with --pattern";
+const GROWTH_ADVICE = "In a ring, this means a second token, or a locked peer that passed the " +
+  "token on. Does each peer begin with a token, or make one at unlock or after a timeout?";
 const PORT_ADVICE = "Does the program close its listening socket? In Python and C, a thread that " +
   "is blocked in accept keeps the port open, unless shutdown comes before close";
 
@@ -32,7 +35,7 @@ export function checkScript(run: LoggedRun): Finding[] {
 }
 
 function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
-  const { programs, outcomes } = run.script;
+  const { programs, script: { outcomes, typed } } = run;
   const labels = step.programs.map((program) => programs[program]!.label);
   const property = {
     property: CHECK_PREFIX + step.name,
@@ -40,22 +43,26 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
   };
   const outcome = outcomes.find((each) => each.step === index);
   if (outcome === undefined) return inconclusiveFinding(property, "some checks weren't reached");
-  const earlier = outcomes.filter((each) => each.step < index)
-    .flatMap(({ mismatches }) => mismatches);
-  const mismatch = outcome.mismatches.find((each) => !isKnown(each, earlier));
+  const cantCheck = (reason: string): Finding =>
+    inconclusiveFinding(property, `"${step.name}" can't be checked, because ${reason}`);
+  const earlier = outcomes.filter((each) => each.step < index);
+  const mismatch = outcome.mismatches.find((each) => !isKnown(each, outcome, earlier));
   if (mismatch === undefined) {
     // A log that has stalled before would stop growing without any cause.
-    const stall = earlier.find(({ kind, program }) =>
-      step.grows === false && kind === "stalled" && step.programs.includes(program)
-    );
+    const stall = step.grows === false || step.grows === "once" ? outcome.earlierStall : undefined;
     const obstacle = outcome.mismatches[0] ?? stall;
     if (obstacle === undefined) return createFinding(property, null);
-    const reason = describeMismatch(run, step, obstacle);
-    return inconclusiveFinding(property, `"${step.name}" can't be checked, because ${reason}`);
+    return cantCheck(describeMismatch(run, step, obstacle));
+  }
+  const lostLine = typed.find((line) => line.hasExited && line.step < index);
+  const exit = lostLine &&
+    `${programs[lostLine.program]!.label} had exited before ${quoteEntry(lostLine.text)}`;
+  if (exit && earlier.some((each) => each.step > lostLine.step && each.mismatches.length > 0)) {
+    return cantCheck(exit);
   }
   const finding = createFinding(property, {
-    sentence: describeMismatch(run, step, mismatch),
-    advice: joinHints([explainCauses(run), chooseHint(run, mismatch)]),
+    sentence: describeMismatch(run, step, mismatch) + (exit ? `, and ${exit}` : ""),
+    advice: exit ? null : joinHints([explainCauses(run), chooseHint(run, mismatch)]),
     requests: [],
     nodes: [programs[mismatch.program]!.host],
     at: outcome.at,
@@ -73,25 +80,32 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
 }
 
 function chooseHint(
-  { hosts, script, claims }: LoggedRun,
+  { hosts, programs, claims }: LoggedRun,
   { kind, program }: Mismatch,
 ): string | null {
   if (kind === "open") return PORT_ADVICE;
   if (kind === "missing" || kind === "stalled") return TIMEOUT_ADVICE;
-  const isPrinted = hosts[script.programs[program]!.host]!.log?.lineTimes;
+  if (kind === "grewToo") return GROWTH_ADVICE;
+  const isPrinted = hosts[programs[program]!.host]!.log?.lineTimes;
   return isPrinted && claims.pattern === undefined ? PATTERN_ADVICE : null;
 }
 
-/** Whether earlier checks have failed on the same missing words, or on the same stalled log. */
-function isKnown({ kind, program, words }: Mismatch, earlier: readonly Mismatch[]): boolean {
-  const alike = earlier.filter((each) => each.kind === kind && each.program === program);
-  if (kind === "stalled") return alike.length > 0;
+/** Whether earlier checks have failed on the same missing words, or on a stalled log. */
+function isKnown(
+  mismatch: Mismatch,
+  outcome: CheckOutcome,
+  earlier: readonly CheckOutcome[],
+): boolean {
+  const { kind, program, words } = mismatch;
+  if (kind === "stalled") return outcome.earlierStall !== undefined;
+  const alike = earlier.flatMap(({ mismatches }) => mismatches)
+    .filter((each) => each.kind === kind && each.program === program);
   return kind === "missing" && words.every((word) => alike.some((m) => m.words.includes(word)));
 }
 
-function nameSubject({ script }: LoggedRun, step: CheckStep, program: number): string {
+function nameSubject({ programs }: LoggedRun, step: CheckStep, program: number): string {
   const subject = step.closedPort === null ? step.source : `port ${step.closedPort}`;
-  return `${script.programs[program]!.label}'s ${subject}`;
+  return `${programs[program]!.label}'s ${subject}`;
 }
 
 function listWords(words: readonly string[]): string {
@@ -101,6 +115,7 @@ function listWords(words: readonly string[]): string {
 function describeExpectation(step: CheckStep): string {
   const { has, once, inOrder, sameOrder, lacks, grows, closedPort } = step;
   if (closedPort !== null) return `nothing listening on port ${closedPort}`;
+  if (grows === "once") return "no more output, since another log has grown";
   if (grows !== null) return grows ? "more output" : "no more output";
   return [
     has.length > 0 && listWords(has),
@@ -112,16 +127,17 @@ function describeExpectation(step: CheckStep): string {
 }
 
 function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): string {
-  const { kind, program, words } = mismatch;
+  const { kind, program, words, other = step.programs[0]! } = mismatch;
   const order = words.map(quoteEntry).join(" before ");
   const predicates: Readonly<Record<Mismatch["kind"], string>> = {
     missing: `lacks ${listWords(words)}`,
     repeated: `has ${listWords(words)} more than once`,
     forbidden: `has ${listWords(words)}`,
     order: `has ${order}`,
-    sameOrder: `has ${order}, unlike ${nameSubject(run, step, step.programs[0]!)}`,
+    sameOrder: `has ${order}, unlike ${nameSubject(run, step, other)}`,
     stalled: "didn't grow",
     growing: "kept growing",
+    grewToo: `grew after ${nameSubject(run, step, other)} had, but only one of them may`,
     open: "stayed open",
   };
   return `${nameSubject(run, step, program)} ${predicates[kind]}`;
@@ -129,9 +145,11 @@ function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): 
 
 /** Starts after the last check before a mismatched word was typed, or else before this check. */
 function listSteps(run: LoggedRun, outcome: CheckOutcome, mismatch: Mismatch): string[] {
-  const { outcomes, programs, steps } = run.script;
+  const { programs, script: { outcomes, steps } } = run;
   const typed = run.script.typed.filter(({ step }) => step < outcome.step);
-  const origin = typed.find(({ text }) => mentions(text, mismatch)) ?? typed.at(-1);
+  const origin =
+    typed.find(({ text }) => mismatch.kind === "grewToo" || mentions(text, mismatch)) ??
+      typed.at(-1);
   const start = outcomes.findLast(({ step }) => step < (origin?.step ?? 0))?.step ?? -1;
   const typedByStep = Map.groupBy(typed, ({ step }) => step);
   return steps.flatMap((step, index) => {

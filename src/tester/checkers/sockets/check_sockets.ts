@@ -27,6 +27,7 @@ import {
 import { ADVICE, type CheckedDeliveries, DESCRIPTIONS } from "../multicast.ts";
 import { checkScript } from "./check_script.ts";
 import { entryTime, isSilent, type LoggedRun, stallMs } from "./host_logs.ts";
+import { findSetUpProblem, type SetUpProblem } from "./set_up.ts";
 import {
   explainCauses,
   explainIncomparable,
@@ -36,6 +37,7 @@ import {
   explainSurplus,
   explainTimeLimit,
   joinHints,
+  quoteStdout,
 } from "./socket_advice.ts";
 
 const PROTOCOL: Property = {
@@ -76,21 +78,27 @@ const REPEAT_ADVICE = "Does every host deliver it twice? If messages may have th
 export function checkSocketRun(
   run: LoggedRun,
   comparison: CheckedDeliveries,
-): Omit<CheckResult, "warnings"> {
-  const findings = collectFindings(run, comparison).map((finding) => excuseOverload(run, finding));
+): Omit<CheckResult, "warnings"> & { readonly problem: SetUpProblem | null } {
+  const collected = collectFindings(run, comparison).map((finding) => excuseOverload(run, finding));
+  const problem = collected.some(isUnmet) ? findSetUpProblem(run) : null;
+  const findings = problem === null ? collected : excuseSetUp(run, collected, problem);
   const unmet = findings.filter(isUnmet);
   const violation = unmet.find(isPermanentViolation) ??
     unmet.find(({ outcome }) => outcome === "violated");
-  if (violation !== undefined) return { verdict: "wrong", findings, reason: violation };
+  if (violation !== undefined) return { verdict: "wrong", findings, reason: violation, problem };
   const reason = unmet.find(({ advice }) => advice === OVERLOAD_ADVICE) ?? unmet[0] ?? null;
-  return { verdict: reason === null ? "right" : "inconclusive", findings, reason };
+  return { verdict: reason === null ? "right" : "inconclusive", findings, reason, problem };
 }
 
 function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding[] {
   const { record: { nodeError }, claims: { deliveries, comparesLogs } } = run;
   const logFindings = comparesLogs ? checkLogProperties(run, comparison) : [];
   if (nodeError !== null) {
-    const { kind, node, sentence } = nodeError;
+    const { kind, node } = nodeError;
+    const failed = run.programs.find(({ state }) => state === "failed")!;
+    const isLogPrinted = run.hosts[node]!.log?.lineTimes;
+    const sentence = nodeError.sentence +
+      (kind === "end" && !isLogPrinted ? quoteStdout(failed) : "");
     const advice = joinHints([nodeError.advice, explainProgramError(run)]);
     // The logs come first: they may be why it failed, as when a comparison server rejects them.
     // An error of the set-up may have cut them short, which is no program's fault.
@@ -108,7 +116,7 @@ function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding
     checkProtocol(run),
     ...checkScript(run),
     ...logFindings,
-    ...deliveries === null ? [] : [checkDeliveryCount(run, deliveries)],
+    ...deliveries === null ? [] : [checkDeliveryCount(run, deliveries, logFindings)],
     ...checkFaults(run),
   ];
   if (run.ending !== "timeLimit") return findings;
@@ -201,9 +209,12 @@ function sinceLastGrowthMs({ hosts, record }: LoggedRun): number {
 }
 
 function checkProtocol(run: LoggedRun): Finding {
-  const unread = run.script.typed.find(({ wasRead }) => !wasRead);
+  // A line may be read late, because a command such as lock may block.
+  const unread = run.script.typed.find(({ program, wasRead }) =>
+    !wasRead && run.script.unread.includes(program)
+  );
   if (unread !== undefined) {
-    const { label } = run.script.programs[unread.program]!;
+    const { label } = run.programs[unread.program]!;
     const sentence = `${label} didn't read the typed line ${quoteEntry(unread.text)} in time`;
     return inconclusiveFinding(PROTOCOL, sentence, "Has it exited, or does a command hang?");
   }
@@ -307,13 +318,17 @@ function explainViolation(run: LoggedRun, { property, positions }: Witness): str
   ]);
 }
 
-function checkDeliveryCount(run: LoggedRun, expected: number): Finding {
+function checkDeliveryCount(run: LoggedRun, expected: number, others: readonly Finding[]): Finding {
   const { logs } = run;
   const bound = run.claims.isEndless ? "at least " : "";
   const property = {
     property: "deliveries",
     description: `Each log has ${bound}${plural(expected, "entry", "entries")}`,
   };
+  const cause = run.claims.givesCredit ? findMiscountCause(run, expected, others) : undefined;
+  if (cause !== undefined) {
+    return inconclusiveFinding(property, `the entries can't be counted, because ${cause.sentence}`);
+  }
   const ahead = logs.findIndex(({ entries }) => entries.length > expected);
   if (ahead >= 0 && !run.claims.isEndless) {
     const sentence = describeCount(run, ahead, expected);
@@ -323,6 +338,19 @@ function checkDeliveryCount(run: LoggedRun, expected: number): Finding {
   const behind = hostsBehind.find((host) => !logs[host]!.isPrefix) ?? hostsBehind[0];
   if (behind === undefined) return createFinding(property, null);
   return shortfallFinding(run, property, behind, expected);
+}
+
+/** Returns the violation that explains all wrong counts, so that one bug fails one check. */
+function findMiscountCause(
+  { logs }: LoggedRun,
+  expected: number,
+  findings: readonly Finding[],
+): Finding | undefined {
+  const texts = new Set(logs.flatMap(({ entries }) => entries.map(({ text }) => text)));
+  if (texts.size !== expected || logs.every(({ entries }) => entries.length === expected)) return;
+  return findings.find(({ property, isPromised, outcome }) =>
+    ["integrity", "agreement"].includes(property) && isPromised && outcome === "violated"
+  );
 }
 
 function shortfallFinding(
@@ -365,6 +393,25 @@ function hasSurvivorsShare(run: LoggedRun, expected: number): boolean {
   const liveLogs = survivors(run).map((host) => run.logs[host]!);
   const share = expected * liveLogs.length / run.logs.length;
   return liveLogs.every(({ entries }) => entries.length >= share);
+}
+
+/** Disorder among programs that have communicated is a violation, whatever else has failed. */
+function excuseSetUp(
+  run: LoggedRun,
+  findings: readonly Finding[],
+  problem: SetUpProblem,
+): Finding[] {
+  const others = findings.filter(({ property }) => property !== PROTOCOL.property);
+  return [
+    inconclusiveFinding(PROTOCOL, problem.sentence, problem.advice),
+    ...others.map((finding) => {
+      const { property, description, isPromised, outcome } = finding;
+      const isDisorder = run.isolation === null && property in LOG_DESCRIPTIONS &&
+        !finding.mayResolve;
+      if (outcome !== "violated" || isDisorder) return finding;
+      return inconclusiveFinding({ property, description, isPromised }, problem.sentence);
+    }),
+  ];
 }
 
 /** A program may rely on links without loss, so any violation may be due to an unplanned drop. */

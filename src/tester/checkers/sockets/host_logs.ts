@@ -43,6 +43,8 @@ export interface SocketClaims {
   readonly relays: readonly number[];
   /** Of random faults, only one has to begin. */
   readonly hasRandomFaults: boolean;
+  /** Whether each property is a check of a scenario, for which teachers give partial credit. */
+  readonly givesCredit: boolean;
   /** The rules that the scenario says it doesn't check. */
   readonly unchecked: readonly string[];
 }

@@ -1,16 +1,18 @@
 /** Suggests likely causes of a socket program's failure, from its packets and its logs. */
 
+import { briefJson } from "../../../base/json_text.ts";
 import { plural } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
-import type { FailedDestination } from "../../history/sockets/socket_history.ts";
+import type { FailedDestination, ProgramRecord } from "../../history/sockets/socket_history.ts";
 import { isSilent, type LoggedRun } from "./host_logs.ts";
 
 const MAX_LISTED_ADDRESSES = 6;
+const MAX_EXCEPTIONS = 3;
+const MAX_EXCEPTION_LENGTH = 200;
 
-const LOCALHOST_ADVICE = "No host sent data to another. Does the program send to localhost? Each " +
-  "host has its own: bind to 0.0.0.0, and send to the addresses in the file {machines}, or " +
-  "test with --one-host";
+const LOCALHOST_ADVICE = "Does the program send to localhost? Each host has its own: bind to " +
+  "0.0.0.0, and send to the addresses in the file {machines}, or test with --one-host";
 
 const RELAY_ADVICE =
   "Do the programs send to each other, and not to localhost? If a role without " +
@@ -40,7 +42,7 @@ export function explainTimeLimit(run: LoggedRun): string | null {
   ]);
   const cause = explainCauses(run) ?? explainEmptyLogs(run);
   return joinHints(
-    run.stderrExcerpt?.isException ? [cause, remedy] : [remedy, cause, explainSelection(run)],
+    explainException(run) !== null ? [cause, remedy] : [remedy, cause, explainSelection(run)],
   );
 }
 
@@ -68,7 +70,28 @@ export function explainIncomparable(run: LoggedRun): string | null {
 /** Suggests why a program failed; null if nothing points to a cause. */
 export function explainProgramError(run: LoggedRun): string | null {
   if (run.record.nodeError?.kind === "excess") return null;
-  return joinHints([explainCrash(run), explainMisdirected(run)]);
+  const failed = run.programs.find(({ state }) => state === "failed");
+  return joinHints([explainException(run, failed), explainCrash(run), explainMisdirected(run)]);
+}
+
+/** Suggests why a program, or all of them, reached nobody; null if nothing points to a cause. */
+export function explainSetUp(run: LoggedRun, program?: ProgramRecord): string | null {
+  const { absentFiles: [absentFile], network, hosts } = run;
+  const usesLocalhost = network.loopbackPackets.some(Boolean) &&
+    hosts.some(({ address }) => address !== hosts[0]!.address);
+  return joinHints([
+    explainException(run, program),
+    absentFile === undefined ? null : `The scenario adds its settings to ${absentFile}, which ` +
+      `the folder lacks: if that file has another name, change it in the roles' "files"`,
+    explainMisdirected(run),
+    usesLocalhost ? LOCALHOST_ADVICE : null,
+  ]);
+}
+
+/** Returns a clause with the end of stdout, where an error may be if stderr is empty; or "". */
+export function quoteStdout({ stdoutTail, errorLine }: ProgramRecord): string {
+  if (stdoutTail === "" || errorLine !== undefined) return "";
+  return `; its stdout ends with ${JSON.stringify(stdoutTail)}`;
 }
 
 /** Joins sentences, and leaves the last one without a full stop. Returns null if there are none. */
@@ -102,7 +125,9 @@ function explainIsolation(run: LoggedRun): string | null {
   const { lost, cut } = record.traffic;
   if (lost + cut + network.closedPorts.length + network.unknownAddresses.length > 0) return null;
   if (hosts.every(({ address }) => address === hosts[0]!.address)) return null;
-  if (network.hosts.every(({ sent }) => sent === 0)) return LOCALHOST_ADVICE;
+  if (network.hosts.every(({ sent }) => sent === 0)) {
+    return `No host sent data to another. ${LOCALHOST_ADVICE}`;
+  }
   return `Does every program send to ${
     hosts[host]!.name
   }, and does that one wait for the messages?`;
@@ -112,10 +137,24 @@ function explainMisdirected(run: LoggedRun): string | null {
   return joinHints([explainUnknownAddresses(run), explainClosedPort(run)]);
 }
 
-function explainException({ stderrExcerpt, hosts }: LoggedRun): string | null {
-  if (!stderrExcerpt?.isException) return null;
-  return `Did an exception end a thread of ${hosts[stderrExcerpt.node]!.name}, while the rest of ` +
-    "the program kept running?";
+/**
+ * Quotes one exception of each class, because a harmless one may come first.
+ *
+ * @param shown A program whose last error the result shows anyway.
+ */
+function explainException({ programs }: LoggedRun, shown?: ProgramRecord): string | null {
+  const classOf = (line: string): string => /\w+(?:Error|Exception)\b/.exec(line)?.[0] ?? line;
+  const quotes = new Map<string, string>();
+  for (const { label, exceptions } of programs) {
+    for (const line of exceptions) {
+      quotes.getOrInsert(classOf(line), `${label} threw ${briefJson(line, MAX_EXCEPTION_LENGTH)}`);
+    }
+  }
+  quotes.delete(classOf(shown?.errorLine ?? ""));
+  if (quotes.size === 0) return null;
+  return `Did an exception end a thread? ${
+    [...quotes.values()].slice(0, MAX_EXCEPTIONS).join("; ")
+  }`;
 }
 
 function explainLoss({ record: { traffic, plan, endedAt } }: LoggedRun): string | null {

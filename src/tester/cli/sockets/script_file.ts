@@ -60,7 +60,10 @@ class StepParser {
   }
 
   #parseType(value: JsonValue): Step | Step[] {
-    const { host, type, interval } = value.object(["host", "type"], ["interval"]);
+    const { host, type, interval, mayExit } = value.object(["host", "type"], [
+      "interval",
+      "mayExit",
+    ]);
     const texts = (type.type === "Array" ? type.array() : [type]).map(parseLine);
     if (texts.length === 0) throw type.expected("a line");
     const programs = this.#parsePrograms(host);
@@ -76,6 +79,7 @@ class StepParser {
       kind: "type",
       lines: programs.flatMap((program) => batch.map((text) => ({ program, text }))),
       awaitsQuiet: interval === undefined,
+      mayExit: mayExit?.boolean() ?? false,
     });
     if (interval === undefined) return typeAtOnce(texts);
     const wait = parseWait(interval);
@@ -84,12 +88,12 @@ class StepParser {
 
   #parseCheck(value: JsonValue): CheckStep {
     const fields = value.object(["check", "host"], ["of", "grows", "closedPort", ...WORD_KEYS]);
-    const check: CheckStep = {
+    const check: Omit<CheckStep, "required"> = {
       kind: "check",
       name: parseCheckName(fields.check),
       programs: this.#parsePrograms(fields.host),
       source: parseSource(fields.of),
-      grows: fields.grows?.boolean() ?? null,
+      grows: fields.grows === undefined ? null : parseGrowth(fields.grows),
       closedPort: fields.closedPort?.integer(1, 65_535) ?? null,
       has: this.#parseWords(fields.has, 1),
       once: this.#parseWords(fields.once, 1),
@@ -97,9 +101,11 @@ class StepParser {
       sameOrder: this.#parseWords(fields.sameOrder, 2),
       lacks: this.#parseWords(fields.lacks, 1),
     };
-    const problem = this.#describeProblem(check);
+    const { has, once, inOrder, sameOrder } = check;
+    const step = { ...check, required: [...new Set([...has, ...once, ...inOrder, ...sameOrder])] };
+    const problem = this.#describeProblem(step);
     if (problem !== null) throw value.error(problem);
-    return check;
+    return step;
   }
 
   #describeProblem(check: CheckStep): string | null {
@@ -110,8 +116,7 @@ class StepParser {
     }
     if (closedPort !== null) return null;
     if (sameOrder.length > 0 && programs.length < 2) return "sameOrder needs two hosts or more";
-    const required = WORD_KEYS.flatMap((key) => key === "lacks" ? [] : check[key]);
-    const contradiction = lacks.find((word) => required.includes(word));
+    const contradiction = lacks.find((word) => check.required.includes(word));
     if (contradiction !== undefined) return `${quote(contradiction)} is required and forbidden`;
     const unlogged = programs.map((program) => this.#copies[program]!.role)
       .find(({ log }) => log === null);
@@ -169,6 +174,12 @@ function parseCheckName(value: JsonValue): string {
   const name = value.string().trim();
   if (name !== "" && name.length <= MAX_NAME_LENGTH && !/\p{C}/u.test(name)) return name;
   throw value.expected(`a name of up to ${plural(MAX_NAME_LENGTH, "printable character")}`);
+}
+
+function parseGrowth(value: JsonValue): boolean | "once" {
+  if (value.type === "Boolean") return value.boolean();
+  if (value.type === "String" && value.string() === "once") return "once";
+  throw value.expected('true, false or "once"');
 }
 
 function parseSource(value: JsonValue | undefined): CheckStep["source"] {

@@ -18,7 +18,7 @@ import {
   readLogs,
   type SocketClaims,
 } from "../../checkers/sockets/host_logs.ts";
-import { listUnknownAddresses } from "../../checkers/sockets/socket_advice.ts";
+import { joinHints, listUnknownAddresses } from "../../checkers/sockets/socket_advice.ts";
 import type { SocketRunResult, SocketRunSettings } from "../../host/sockets/socket_run_host.ts";
 import type { Finding } from "../../host/test_run_host.ts";
 import type { StderrExcerpt } from "../../host/transcript.ts";
@@ -28,7 +28,7 @@ import {
   type TestRunStats,
 } from "../../report/run_summary.ts";
 import type { CheckedRun, RunWarning } from "../checked_run.ts";
-import { comparesLogs, DEFAULTS, formatFlags } from "../test_options.ts";
+import { comparesLogs, DEFAULTS, formatFlags, hasScenario } from "../test_options.ts";
 import { withFullStop } from "../test_output.ts";
 import { hasRandomFaults, type SeededTest } from "../test_settings.ts";
 
@@ -38,6 +38,9 @@ const STALL_DELAYS = 10;
 
 /** How many entries of each log are kept for the diagram, besides those of the violation. */
 const MAX_LOG_LINES = 50_000;
+
+const RANDOM_GOSSIP_ADVICE =
+  "If the peers draw their own random words, use --assignment random-gossip";
 
 const ENDINGS: Readonly<Record<LoggedRun["ending"], string>> = {
   exited: "when the programs had exited",
@@ -58,19 +61,22 @@ export function toCheckedRun(
 ): CheckedRun {
   const run = readLogs(result, socketClaims(test, settings));
   const comparison = compareLogs(run);
-  const { verdict, findings, reason } = checkSocketRun(run, comparison);
+  const { verdict, findings, reason, problem } = checkSocketRun(run, comparison);
   const witness = comparison.checkResult.verdicts[reason?.property as Property]?.witness ?? null;
   return {
     test,
     verdict,
     findings,
-    reason,
+    reason: test.assignment === "gossip" && reason?.outcome === "inconclusive"
+      ? { ...reason, advice: joinHints([reason.advice, RANDOM_GOSSIP_ADVICE]) }
+      : reason,
     record: { ...result.record, isPlanInjected: true },
     names: result.hosts.map(({ name }) => name),
     transcript: settings.network.keepsFlights
       ? withLogLines(result.transcript, run, witness)
       : result.transcript,
-    stderrExcerpt: result.stderrExcerpt ?? findHangingStderr(run, reason),
+    stderrExcerpt: findStderr(run, problem?.host) ?? result.stderrExcerpt ??
+      findHangingStderr(run, reason),
     warnings: toWarnings({
       ...describeRunCaveats(run),
       ...describeVerdictCaveats(run, comparison, findings, reason),
@@ -99,6 +105,7 @@ function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClai
     stallMs,
     relays,
     hasRandomFaults: hasRandomFaults(test),
+    givesCredit: hasScenario(test),
     unchecked: settings.scenario.unchecked,
   };
 }
@@ -125,15 +132,18 @@ function withLogLines(
   return { ...transcript, logLines, isComplete: transcript.isComplete && hasAllLines };
 }
 
+function findStderr({ hosts }: LoggedRun, node: number | undefined): StderrExcerpt | null {
+  if (node === undefined || hosts[node]!.stderrTail.length === 0) return null;
+  return { node, isException: false, lines: hosts[node]!.stderrTail };
+}
+
 /** Returns the end of a hanging program's stderr, preferably of one that the verdict names. */
-function findHangingStderr(
-  { ending, hosts, logs }: LoggedRun,
-  reason: Finding | null,
-): StderrExcerpt | null {
+function findHangingStderr(run: LoggedRun, reason: Finding | null): StderrExcerpt | null {
+  const { ending, hosts, logs } = run;
   if (reason === null || !["timeLimit", "role", "script"].includes(ending)) return null;
   const node = [...reason.witness?.nodes.toReversed() ?? [], ...logs.keys()]
     .find((host) => hosts[host]!.end === "running" && hosts[host]!.stderrTail.length > 0);
-  return node === undefined ? null : { node, isException: false, lines: hosts[node]!.stderrTail };
+  return findStderr(run, node);
 }
 
 function toWarnings(caveats: Caveats): RunWarning[] {

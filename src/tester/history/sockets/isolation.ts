@@ -6,7 +6,12 @@
  */
 
 import type { HostTraffic } from "../../protocol/sockets/network_record.ts";
-import { loggingHosts, type SocketHistory, survivors } from "./socket_history.ts";
+import {
+  loggingHosts,
+  type ProgramRecord,
+  type SocketHistory,
+  survivors,
+} from "./socket_history.ts";
 
 export interface Isolation {
   readonly host: number;
@@ -38,6 +43,31 @@ export function findIsolation(history: SocketHistory, relays: readonly number[])
   const sender = receivers[0]!;
   const reached = reachableFrom(links, sender, group);
   return { host: receivers.find((host) => !reached.has(host))!, from: sender };
+}
+
+/**
+ * Whether a program has exchanged data with another, or there is no other. If the solution has
+ * roles of its own to talk to, helpers count only if they are relays.
+ */
+export function hasReachedAnybody(
+  { programs, hosts, network: { links, loopbackPackets, accepted } }: SocketHistory,
+  program: ProgramRecord,
+  relays: readonly number[],
+): boolean {
+  const others = programs.filter((other) => other !== program && other.ready.kind !== "exit");
+  const hasOtherRole = others.some(({ role, isHelper }) => role !== program.role && !isHelper);
+  const partners = others.filter(({ isHelper, host }) =>
+    !isHelper || !hasOtherRole || relays.includes(host)
+  );
+  const machineOf = ({ host }: ProgramRecord): number =>
+    hosts.findIndex(({ address }) => address === hosts[host]!.address);
+  const own = machineOf(program);
+  return partners.length === 0 ||
+    partners.map(machineOf).some((other) =>
+      other === own
+        ? loopbackPackets[own]! > 0 && accepted[own]! > 0
+        : links[own]![other]!.received + links[other]![own]!.received > 0
+    );
 }
 
 /** Hosts that share a machine share its links, and any of its loopback packets may be theirs. */

@@ -2,11 +2,16 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { RunRecord } from "../../protocol/run_record.ts";
-import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
+import type {
+  HostLog,
+  HostRecord,
+  ProgramRecord,
+  SocketRunRecord,
+} from "../../protocol/sockets/socket_record.ts";
 
 export type { FailedDestination } from "../../protocol/sockets/network_record.ts";
 export type * from "../../protocol/sockets/script.ts";
-export type { HostRecord };
+export type { HostRecord, ProgramRecord };
 
 export interface SocketHistory extends SocketRunRecord {
   readonly record: RunRecord;

@@ -63,7 +63,7 @@ export async function executeSocketRun(
   const folders = new WorkingFolders(reaper.folder, folder, scenario);
   const programFiles = tryToRead(() => readdirSync(folder)) ?? [];
   const { instances, script } = instantiate(scenario, folders, programFiles);
-  await checkCommands(instances, folder);
+  await checkCommands(instances, scenario, folder);
   const notes = await folders.create(instances, hooks.stop);
   if (hooks.stop.aborted) return null;
   await using network = await VirtualNetwork.open({
@@ -74,20 +74,26 @@ export async function executeSocketRun(
   if (hooks.stop.aborted) return null;
   host = new SocketRunHost(settings, hooks, { instances, script, reaper, folders, network });
   const result = await host.run();
-  return result && { ...result, notes };
+  const absentFiles = instances.flatMap(({ files }) => files)
+    .flatMap(({ path, appends }) => appends && !existsSync(resolve(folder, path)) ? path : []);
+  return result && { ...result, notes, absentFiles };
 }
 
 /** Checks that the commands exist, except for paths that a build step may create. */
-async function checkCommands(instances: readonly Instance[], folder: string): Promise<void> {
+async function checkCommands(
+  instances: readonly Instance[],
+  scenario: Scenario,
+  folder: string,
+): Promise<void> {
   let followsBuildStep = false;
-  for (const { label, command: [program], environment, ready, isAssigned } of instances) {
+  for (const { label, command: [program], environment, ready } of instances) {
     const isPath = program.includes("/");
     try {
       if (!isPath) await findCommand(program, environment["PATH"]);
       else if (!followsBuildStep) await findCommand(resolve(folder, program));
     } catch (error) {
-      // Grading blames a student for a missing program, but not for --role or for this machine.
-      const isStudentsFile = isPath && !program.startsWith("/") && !isAssigned;
+      // Grading blames a student for a missing program, unless a scenario has chosen its name.
+      const isStudentsFile = isPath && !program.startsWith("/") && scenario.folder === undefined;
       if (isStudentsFile || !(error instanceof CommandError)) throw error;
       throw new CommandError(`${label}: ${error.message}`, error.exitCode);
     }
@@ -120,7 +126,7 @@ class SocketRunHost {
   #lastOutputAt: Millis | null = null;
 
   constructor(settings: SocketRunSettings, hooks: SocketRunHooks, resources: RunResources) {
-    const { instances, script, network, folders } = resources;
+    const { instances, script, network } = resources;
     this.#settings = settings;
     this.#hooks = hooks;
     this.#resources = resources;
@@ -130,7 +136,6 @@ class SocketRunHost {
       startClock: () => network.startClock(settings.plan.cuts).catch(this.#finished.reject),
       stdoutTail: (id) => this.#processes[id]!.stdoutTail,
       stderrTail: (id) => this.#processes[id]!.stderrTail,
-      hasFile: (id, path) => existsSync(resolve(folders.paths[instances[id]!.host]!, path)),
       isPortOpen: (id, port) => this.#processes[id]!.isPortOpen(port),
       type: (id, line) => this.#processes[id]!.type(line),
       hasUnreadInput: (id) => this.#processes[id]!.hasUnreadInput(),
@@ -144,7 +149,7 @@ class SocketRunHost {
     this.#transcript = new Transcript(hooks.isTranscribed, listener ?? null);
   }
 
-  async run(): Promise<Omit<SocketRunResult, "notes"> | null> {
+  async run(): Promise<Omit<SocketRunResult, "notes" | "absentFiles"> | null> {
     const { stop } = this.#hooks;
     const { reaper, network } = this.#resources;
     const onAbort = (): void => this.#finished.resolve();
@@ -259,8 +264,7 @@ class SocketRunHost {
     }
   }
 
-  #result(network: NetworkRecord): Omit<SocketRunResult, "notes"> {
-    this.#run.handleEndOfOutput();
+  #result(network: NetworkRecord): Omit<SocketRunResult, "notes" | "absentFiles"> {
     if (this.#settings.comparesLogs) this.#checkLogNames();
     // Reading a log may reveal an error, so this comes first.
     const hosts = this.#settings.scenario.hosts.map(({ name, address }, host): HostRecord => ({
@@ -283,6 +287,7 @@ class SocketRunHost {
       ending: this.#run.ending!,
       missedFaults: this.#run.missedFaults,
       hosts,
+      programs: this.#run.programRecords,
       network,
       lastPacketAt: this.#toRunTime(this.#lastPacketAt),
       lastOutputAt: this.#toRunTime(this.#lastOutputAt),

@@ -26,6 +26,8 @@ export interface NetworkRecord {
   readonly receiveBufferDrops: readonly number[];
   /** For each host, the packets that it sent to itself. The switch never sees those. */
   readonly loopbackPackets: readonly number[];
+  /** For each host, the datagrams that it read and the connections that it accepted. */
+  readonly accepted: readonly number[];
 }
 
 /** Counts the UDP datagrams, and the TCP segments with data, between a host and the others. */

@@ -38,9 +38,11 @@ export interface SwitchOutbox {
   keep(flight: Flight): void;
 }
 
-export interface SwitchRecord
-  extends
-    Omit<NetworkRecord, "flights" | "hitCaptureLimit" | "receiveBufferDrops" | "loopbackPackets"> {
+export interface SwitchRecord extends
+  Omit<
+    NetworkRecord,
+    "flights" | "hitCaptureLimit" | "receiveBufferDrops" | "loopbackPackets" | "accepted"
+  > {
   readonly clockStartedAt: Millis;
 }
 

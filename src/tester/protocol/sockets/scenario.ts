@@ -81,8 +81,6 @@ export interface Instance extends ProgramSpec {
   readonly host: number;
   /** Whether it belongs to the test, rather than to the programs under test. */
   readonly isHelper: boolean;
-  /** Whether `--role` has set its command. */
-  readonly isAssigned: boolean;
 }
 
 /** The port in the `{machines}` file. Hosts that share an address get the following ports. */
@@ -197,7 +195,6 @@ export function instantiate(
       role: roles.indexOf(role),
       host: hosts.findIndex((host) => host.name === name),
       isHelper: isHelper(role, programFiles),
-      isAssigned: role.isAssigned,
     };
   });
   const script = scenario.script.map((step): Step => {

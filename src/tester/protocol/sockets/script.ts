@@ -19,6 +19,8 @@ export interface TypeStep {
   readonly lines: readonly ProgramText[];
   /** If false, the next step begins once the lines are read, while their messages are in flight. */
   readonly awaitsQuiet: boolean;
+  /** Whether the programs may answer by exiting with code 0. They then lack no words. */
+  readonly mayExit: boolean;
 }
 
 /** A program's log, or all that it has printed on stdout and stderr. */
@@ -26,15 +28,18 @@ export type TextSource = "log" | "output";
 
 /**
  * Several steps may have one name, and that check passes if they all do. A word is found anywhere,
- * so the format of a log doesn't matter. All words except those of `lacks` must be there.
+ * so the format of a log doesn't matter.
  */
 export interface CheckStep {
   readonly kind: "check";
   readonly name: string;
   readonly programs: readonly number[];
   readonly source: TextSource;
-  /** Whether each text must grow, or all must stop growing. Null for another condition. */
-  readonly grows: boolean | null;
+  /**
+   * Whether each text must grow, or all must stop growing. Of consecutive checks with "once",
+   * at most one may see a text grow. Null for another condition.
+   */
+  readonly grows: boolean | "once" | null;
   /** The port that must be closed on each program's host. Null for another condition. */
   readonly closedPort: number | null;
   readonly has: readonly string[];
@@ -42,6 +47,8 @@ export interface CheckStep {
   readonly inOrder: readonly string[];
   readonly sameOrder: readonly string[];
   readonly lacks: readonly string[];
+  /** The words that must be there: all except those of `lacks`. */
+  readonly required: readonly string[];
 }
 
 export interface ProgramText {
@@ -59,16 +66,22 @@ export interface Mismatch extends ProgramText {
     | "missing"
     | "stalled"
     | "growing"
+    | "grewToo"
     | "open";
   /** The words concerned. For an order, they are two, in the order of this text. */
   readonly words: readonly string[];
+  /** For `grewToo`, the program whose text grew first. */
+  readonly other?: number;
 }
 
 export interface TypedLine extends ProgramText {
   /** The position of its step. */
   readonly step: number;
+  readonly at: Millis;
   /** Whether the program read the line before the next step began. */
   readonly wasRead: boolean;
+  /** Whether it wasn't read because the program had exited. */
+  readonly hasExited: boolean;
 }
 
 export interface CheckOutcome {
@@ -76,24 +89,27 @@ export interface CheckOutcome {
   readonly at: Millis;
   /** Empty if the step passed. */
   readonly mismatches: readonly Mismatch[];
+  /** How one of the step's logs had failed to grow in an earlier step, if one had. */
+  readonly earlierStall: Mismatch | undefined;
+  /** Whether some program's log still grew in the second half of the step's wait. */
+  readonly wasBusy: boolean;
 }
 
 export interface ScriptRecord {
   readonly steps: readonly Step[];
-  /** The label and the host of each program. */
-  readonly programs: readonly { readonly label: string; readonly host: number }[];
   readonly typed: readonly TypedLine[];
+  /** The programs that still hadn't read all their lines when the script was over. */
+  readonly unread: readonly number[];
   /** Of the checks that were reached. */
   readonly outcomes: readonly CheckOutcome[];
 }
 
 /** Returns each way in which a text fails a check of words. Missing words come last. */
 export function findMismatches(check: CheckStep, texts: readonly ProgramText[]): Mismatch[] {
-  const { has, once, inOrder, sameOrder, lacks } = check;
+  const { required, once, inOrder, sameOrder, lacks } = check;
   // A program may echo a line when it is typed, so its last occurrence is the delivery.
   const deliveryOrder = (text: string) => sortBy(sameOrder, (word) => text.lastIndexOf(word));
   const commonOrder = deliveryOrder(texts[0]!.text);
-  const required = [...new Set([...has, ...once, ...inOrder, ...sameOrder])];
   const mismatches = texts.flatMap(({ program, text }) => {
     const wordsByKind: readonly (readonly [Mismatch["kind"], readonly string[]])[] = [
       ["repeated", once.filter((word) => text.indexOf(word) < text.lastIndexOf(word))],

@@ -37,10 +37,16 @@ export interface ScriptedPrograms {
   stop(program: number): void;
   /** Ends the run, because the script doesn't fit this program. */
   reject(program: number, diagnostic: Diagnostic): void;
+  /** Ends the run if an uncaught exception in some program may explain that the logs are empty. */
+  blameException(): void;
   /** Whether its log is a file, or is selected by a pattern. Either may be the wrong one. */
   hasIndirectLog(program: number): boolean;
   logsToStderr(program: number): boolean;
   hasUnreadInput(program: number): boolean;
+  /** Whether it has exited with code 0. */
+  hasExited(program: number): boolean;
+  /** When any program's log last grew. */
+  lastGrowthAt(): Millis;
   read(program: number, source: TextSource): string;
   stderrTail(program: number): string;
   /** Whether its host has a UDP socket or a TCP listener on the port. */
@@ -69,12 +75,16 @@ const QUIET_MS = 500;
 const MAX_SETTLING_MS = 1200;
 const MAX_SETTLING_DELAYS = 8;
 
+/** A step with `grows: "once"` watches for this share of the timeout, which covers a round. */
+const WATCH_SHARE = 1 / 3;
+
 const STDERR_ADVICE = `If that is its log, set the role's "log" to "stderr" in the scenario`;
 const LOCALHOST_ADVICE = "Programs that use localhost need --one-host";
 
 export class ScriptRun {
   readonly typed: TypedLine[] = [];
   readonly outcomes: CheckOutcome[] = [];
+  unread: readonly number[] = [];
   /** Infinity until the last step is over. */
   endedAt: Millis = Infinity;
   deadline: Millis = 0;
@@ -83,6 +93,14 @@ export class ScriptRun {
   readonly #remainingSteps: Waiting;
   /** The programs that have read a line. */
   readonly #readers = new Set<number>();
+  /** The programs that have been typed a line after which they may exit. */
+  readonly #leavers = new Set<number>();
+  /** If the next check has `grows: "once"`, its texts before the last line was typed. */
+  #baseline: ProgramText[] | undefined;
+  /** The program whose text has grown in the current series of checks with `grows: "once"`. */
+  #firstGrown: number | undefined;
+  /** The names of the checks that have failed. */
+  readonly #failedChecks = new Set<string>();
   #now: Millis = 0;
   #packetCount = 0;
   #lastPacketAt: Millis = -Infinity;
@@ -113,7 +131,11 @@ export class ScriptRun {
     for (const [index, step] of steps.entries()) {
       switch (step.kind) {
         case "type":
-          yield* this.#type(step, index);
+          yield* this.#type(
+            step,
+            index,
+            steps.find((next, i) => i > index && next.kind === "check"),
+          );
           break;
         case "wait":
           yield* this.#until(() => false, this.#now + step.durationMs);
@@ -127,28 +149,45 @@ export class ScriptRun {
           break;
       }
     }
+    const findUnread = (): number[] =>
+      [...this.#readers].filter((program) => this.#programs.hasUnreadInput(program));
+    const isOver = (): boolean => findUnread().every(this.#programs.hasExited);
+    yield* this.#until(isOver, this.#expectedSince + this.#rules.timeoutMs);
+    this.unread = findUnread();
   }
 
-  *#type({ lines, awaitsQuiet }: TypeStep, step: number): Waiting {
-    const { timeoutMs, readyTimeoutMs } = this.#rules;
+  #hasLeft(program: number): boolean {
+    return this.#leavers.has(program) && this.#programs.hasExited(program);
+  }
+
+  *#type({ lines, awaitsQuiet, mayExit }: TypeStep, step: number, nextCheck?: Step): Waiting {
+    const isWatched = nextCheck?.kind === "check" && nextCheck.grows === "once";
+    // On a busy machine, a line may have had its effect by the time that the check begins.
+    if (isWatched) this.#baseline = this.#read(nextCheck);
+    const timeoutMs = this.#rules.timeoutMs * (isWatched ? WATCH_SHARE : 1);
     const hasRead = (program: number): boolean => !this.#programs.hasUnreadInput(program);
+    const hasExited = (program: number): boolean => this.#programs.hasExited(program);
     const programs = lines.map(({ program }) => program);
     const starting = programs.filter((program) => !this.#readers.has(program));
     // A program that hangs has already been waited for.
     const awaited = programs.filter((program) => starting.includes(program) || hasRead(program));
     const typedAt = this.#now;
-    const waitMs = starting.length > 0 ? readyTimeoutMs : timeoutMs;
+    const waitMs = starting.length > 0 ? this.#rules.readyTimeoutMs : timeoutMs;
     for (const { program, text } of lines) this.#programs.type(program, text);
-    yield* this.#until(() => awaited.every(hasRead), typedAt + waitMs);
-    for (const { program, text } of lines) {
-      this.typed.push({ program, text, step, wasRead: hasRead(program) });
-      if (hasRead(program)) this.#readers.add(program);
+    yield* this.#until(() => awaited.every((id) => hasRead(id) || hasExited(id)), typedAt + waitMs);
+    for (const { program, text } of lines.filter(({ program }) => !this.#hasLeft(program))) {
+      const wasRead = hasRead(program);
+      const line = { program, text, step, at: typedAt };
+      this.typed.push({ ...line, wasRead, hasExited: !wasRead && hasExited(program) });
+      if (wasRead) this.#readers.add(program);
       if (this.#readers.has(program)) continue;
       this.#programs.reject(program, {
-        sentence: `didn't read its first typed line, ${briefJson(text)}, within ${waitMs / 1000} s`,
+        sentence: `didn't read its first typed line, ${briefJson(text)}, ` +
+          (hasExited(program) ? "because it had exited" : `within ${waitMs / 1000} s`),
         advice: "Does it take commands on stdin? If the program is just slow, increase --timeout",
       });
     }
+    for (const program of mayExit ? programs.filter(hasRead) : []) this.#leavers.add(program);
     this.#expectedSince = this.#now;
     if (!awaitsQuiet) return;
     const hasReacted = (): boolean => this.#lastPacketAt > typedAt || !programs.some(hasRead);
@@ -158,14 +197,26 @@ export class ScriptRun {
 
   *#check(check: CheckStep, step: number): Waiting {
     const earlierStderr = new Map(check.programs.map((id) => [id, this.#programs.stderrTail(id)]));
-    const mismatches = yield* this.#awaitCondition(check);
-    const diagnostic = this.#diagnoseEmptyLogs(check, mismatches, earlierStderr);
+    const startedAt = this.#now;
+    const earlierStall = this.outcomes.flatMap(({ mismatches }) => mismatches)
+      .find(({ kind, program }) => kind === "stalled" && check.programs.includes(program));
+    // A pause takes long, and would prove nothing after a stall, or if the check has failed.
+    const isPointless = (check.grows === false || check.grows === "once") &&
+      (earlierStall !== undefined || this.#failedChecks.has(check.name));
+    if (check.grows !== "once") this.#firstGrown = undefined;
+    const mismatches = isPointless ? [] : yield* this.#awaitCondition(check);
+    this.#baseline = undefined;
+    const diagnostic = this.#diagnoseEmptyLogs(check, mismatches, earlierStderr) ??
+      this.#diagnoseSilence(mismatches);
     if (diagnostic !== null) {
+      this.#programs.blameException();
       this.#programs.reject(check.programs[0]!, diagnostic);
       return yield; // The run is over, so this is never resumed.
     }
-    this.outcomes.push({ step, at: this.#now, mismatches });
+    const wasBusy = this.#programs.lastGrowthAt() > (startedAt + this.#now) / 2;
+    this.outcomes.push({ step, at: this.#now, mismatches, earlierStall, wasBusy });
     if (mismatches.length === 0) this.#expectedSince = this.#now;
+    else this.#failedChecks.add(check.name);
   }
 
   /** Returns a diagnostic if a check found only empty logs, and the scenario may be to blame. */
@@ -200,9 +251,20 @@ export class ScriptRun {
     };
   }
 
+  /** If the typed lines haven't set anything in motion, later steps would only wait in vain. */
+  #diagnoseSilence(mismatches: readonly Mismatch[]): Diagnostic | null {
+    const isSilent = this.#packetCount === 0 && this.typed.length > 0 && this.outcomes.length === 0;
+    if (!isSilent || !mismatches.some(({ kind }) => kind === "stalled")) return null;
+    return {
+      sentence: `and the others sent no packet after ${briefJson(this.typed.at(-1)!.text)}`,
+      advice: "If the programs take other commands, adapt the scenario",
+    };
+  }
+
   #awaitCondition(check: CheckStep): Waiting<Mismatch[]> {
     if (check.closedPort !== null) return this.#awaitClosedPort(check.programs, check.closedPort);
     if (check.grows === null) return this.#awaitWords(check);
+    if (check.grows === "once") return this.#watchGrowth(check);
     return check.grows ? this.#awaitGrowth(check) : this.#awaitPause(check);
   }
 
@@ -214,7 +276,9 @@ export class ScriptRun {
   }
 
   *#awaitWords(check: CheckStep): Waiting<Mismatch[]> {
-    const findAll = (): Mismatch[] => findMismatches(check, this.#read(check));
+    const findAll = (): Mismatch[] =>
+      findMismatches(check, this.#read(check))
+        .filter(({ kind, program }) => kind !== "missing" || !this.#hasLeft(program));
     const mayResolve = ({ kind }: Mismatch): boolean => kind === "missing" || kind === "sameOrder";
     const isDecided = (): boolean => !findAll().some(mayResolve);
     const deadline = this.#expectedSince + this.#rules.timeoutMs;
@@ -231,18 +295,35 @@ export class ScriptRun {
     return findStalled().map((each) => ({ ...each, kind: "stalled", words: [] }));
   }
 
+  /** Growth that comes too late goes unnoticed, so no timing can make this step fail. */
+  *#watchGrowth(check: CheckStep): Waiting<Mismatch[]> {
+    const before = this.#baseline ?? this.#read(check);
+    const findGrown = (): ProgramText[] => this.#findGrown(check, before);
+    const deadline = this.#now + WATCH_SHARE * this.#rules.timeoutMs;
+    if (!(yield* this.#until(() => findGrown().length > 0, deadline))) return [];
+    const other = this.#firstGrown;
+    if (other !== undefined) {
+      return findGrown().map((each) => ({ ...each, kind: "grewToo", words: [], other }));
+    }
+    this.#firstGrown = findGrown()[0]!.program;
+    return [];
+  }
+
   /** Within the timeout, the texts must begin a pause that lasts as long as growth may take. */
   *#awaitPause(check: CheckStep): Waiting<Mismatch[]> {
     const { timeoutMs } = this.#rules;
     const lastGrowthAllowedAt = this.#now + timeoutMs;
     for (;;) {
       const before = this.#read(check);
-      const findGrown = (): ProgramText[] =>
-        this.#read(check).filter(({ text }, i) => text.length > before[i]!.text.length);
+      const findGrown = (): ProgramText[] => this.#findGrown(check, before);
       if (!(yield* this.#until(() => findGrown().length > 0, this.#now + timeoutMs))) return [];
       if (this.#now <= lastGrowthAllowedAt) continue;
       return findGrown().map((each) => ({ ...each, kind: "growing", words: [] }));
     }
+  }
+
+  #findGrown(check: CheckStep, before: readonly ProgramText[]): ProgramText[] {
+    return this.#read(check).filter(({ text }, i) => text.length > before[i]!.text.length);
   }
 
   *#settle(): Waiting {

@@ -4,6 +4,7 @@ import type { FaultPlan } from "../../../base/fault_plan.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { VirtualHost } from "./addresses.ts";
 import type { NetworkRecord } from "./network_record.ts";
+import type { Instance } from "./scenario.ts";
 import type { ScriptRecord } from "./script.ts";
 
 /**
@@ -38,11 +39,23 @@ export interface HostRecord extends VirtualHost {
   readonly log: HostLog | null;
 }
 
+export interface ProgramRecord
+  extends Pick<Instance, "label" | "role" | "host" | "isHelper" | "ready" | "endsRun"> {
+  readonly state: ProgramState;
+  readonly stdoutTail: string;
+  /** The lines that name the exceptions of the stack traces on its stderr. */
+  readonly exceptions: readonly string[];
+  readonly hasUncaughtException: boolean;
+  /** The line of its stderr that most likely says why it failed. */
+  readonly errorLine: string | undefined;
+}
+
 export interface SocketRunRecord {
   readonly ending: Ending;
   /** The planned faults that came too late: their programs had ended, or the logs were complete. */
   readonly missedFaults: FaultPlan;
   readonly hosts: readonly HostRecord[];
+  readonly programs: readonly ProgramRecord[];
   readonly network: NetworkRecord;
   /** When a host last sent or received a packet, to within an inspection; null if none did. */
   readonly lastPacketAt: Millis | null;
@@ -51,4 +64,6 @@ export interface SocketRunRecord {
   readonly script: ScriptRecord;
   /** What the user should know about the working folders. */
   readonly notes: readonly string[];
+  /** The files to which the scenario appends, but which the programs' folder lacks. */
+  readonly absentFiles: readonly string[];
 }

@@ -19,14 +19,14 @@ import type {
 } from "../../../base/fault_plan.ts";
 import { briefJson } from "../../../base/json_text.ts";
 import type { Millis } from "../../../base/process.ts";
-import { findArgumentsNotFound } from "../crash_output.ts";
+import { findErrorLine, findExceptions, hasUncaughtException } from "../crash_output.ts";
 import { type NodeAction, PauseCounts } from "../node_lifecycle.ts";
 import type { Diagnostic } from "../replies.ts";
 import type { NodeError } from "../run_record.ts";
 import type { Instance, Readiness } from "./scenario.ts";
 import type { ScriptRecord, Step } from "./script.ts";
 import { type ScriptedPrograms, type ScriptRules, ScriptRun } from "./script_run.ts";
-import type { Ending, ProgramState } from "./socket_record.ts";
+import type { Ending, ProgramRecord, ProgramState } from "./socket_record.ts";
 
 export interface RunRules extends ScriptRules {
   /** Without restarts: a log can't show what a restarted program should deliver. */
@@ -49,16 +49,23 @@ export interface EntryCount {
 }
 
 /** The effects of a run. They must not call back into it. */
-export interface SocketRunOutbox
-  extends Omit<ScriptedPrograms, "stop" | "reject" | "hasIndirectLog" | "logsToStderr"> {
+export interface SocketRunOutbox extends
+  Pick<
+    ScriptedPrograms,
+    | "type"
+    | "hasUnreadInput"
+    | "read"
+    | "stderrTail"
+    | "isPortOpen"
+    | "countPackets"
+    | "isAnyRunnable"
+  > {
   /** Spawns a process that waits for the action `start`, so that all copies start together. */
   spawn(program: number): void;
   control(program: number, action: NodeAction): void;
   /** Starts the clock of the network's partitions. */
   startClock(): void;
   stdoutTail(program: number): string;
-  /** A relative path starts at the program's working folder. */
-  hasFile(program: number, path: string): boolean;
 }
 
 interface Program extends Instance {
@@ -124,6 +131,9 @@ export class SocketRun {
       },
       hasIndirectLog: (id) => rules.hasPattern || instances[id]!.log?.kind === "file",
       logsToStderr: (id) => instances[id]!.log?.kind === "stderr",
+      hasExited: (id) => this.#programs[id]!.state === "exited",
+      lastGrowthAt: () => Math.max(...this.#programs.map(({ grewAt }) => grewAt ?? 0)),
+      blameException: () => this.#blameException(),
       reject: (id, diagnostic) => this.handleError(id, "setUp", diagnostic, this.#now),
     });
     this.#schedule.push(0, () => this.#spawnRole(0));
@@ -153,12 +163,34 @@ export class SocketRun {
   }
 
   get scriptRecord(): Omit<ScriptRecord, "steps"> {
-    const { typed = [], outcomes = [] } = this.#script ?? {};
+    const { typed = [], unread = [], outcomes = [] } = this.#script ?? {};
     return {
-      programs: this.#programs.map(({ label, host }) => ({ label, host })),
-      typed,
+      typed: typed.map((line) => ({ ...line, at: line.at - this.#clockStartedAt! })),
+      unread,
       outcomes: outcomes.map((outcome) => ({ ...outcome, at: outcome.at - this.#clockStartedAt! })),
     };
+  }
+
+  /** Complete only once all output has been read. */
+  get programRecords(): ProgramRecord[] {
+    return this.#programs.map((program) => {
+      const { id, label, role, host, isHelper, ready, endsRun, state } = program;
+      const hasStarted = state !== "unstarted";
+      const stderr = hasStarted ? this.#outbox.stderrTail(id).split("\n").filter(Boolean) : [];
+      return {
+        label,
+        role,
+        host,
+        isHelper,
+        ready,
+        endsRun,
+        state: program === this.#failedProgram ? "failed" : state,
+        stdoutTail: hasStarted ? this.#outbox.stdoutTail(id) : "",
+        exceptions: findExceptions(stderr),
+        hasUncaughtException: stderr.some(hasUncaughtException),
+        errorLine: findErrorLine(stderr),
+      };
+    });
   }
 
   get injectedFaults(): FaultPlan {
@@ -238,21 +270,6 @@ export class SocketRun {
     this.#ending = "error";
   }
 
-  /** Once all of stderr has been read, it may show that a program failed because of `--role`. */
-  handleEndOfOutput(): void {
-    if (this.#nodeError?.kind !== "end" || !this.#failedProgram!.isAssigned) return;
-    const { id, label, host, command } = this.#failedProgram!;
-    const file = findArgumentsNotFound(command.slice(1), this.#outbox.stderrTail(id))
-      .find((path) => !this.#outbox.hasFile(id, path));
-    if (file === undefined) return;
-    this.#nodeError = {
-      kind: "setUp",
-      node: host,
-      sentence: `${label} couldn't find ${JSON.stringify(file)}, which its --role names`,
-      advice: "Check the name and the folder, and that the program has been compiled",
-    };
-  }
-
   /** Runs the work that is due. */
   tick(now: Millis): void {
     if (this.#ending !== null) return;
@@ -318,6 +335,17 @@ export class SocketRun {
   #isFaultActive(): boolean {
     return this.#activeCuts > 0 ||
       this.#programs.some(({ host, state }) => state === "running" && this.#pauses.has(host));
+  }
+
+  #blameException(): void {
+    const program = this.#programs.find(({ id, isHelper }) =>
+      !isHelper && hasUncaughtException(this.#outbox.stderrTail(id))
+    );
+    if (program === undefined) return;
+    this.handleError(program.id, "end", {
+      sentence: "threw an exception",
+      advice: "That may have ended one of its threads: a check found only empty logs",
+    }, this.#now);
   }
 
   #spawnRole(role: number): void {

@@ -1,87 +1,10 @@
 import assert from "node:assert/strict";
 import { EntryPattern } from "../../../../src/base/entry_pattern.ts";
-import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
-import { checkSocketRun } from "../../../../src/tester/checkers/sockets/check_sockets.ts";
-import { compareLogs, readLogs } from "../../../../src/tester/checkers/sockets/host_logs.ts";
+import { expect, outcomesOf, scripted } from "./made_up_run.ts";
 
-const NO_OVERLOAD = { kernelDrops: 0, queueDrops: 0, latePackets: 0 };
 const IDS = new EntryPattern("(?<sender>\\w):(?<seq>\\w)");
 const STALLED = { ending: "timeLimit" };
 const GROWING = { ending: "timeLimit", log: { grewAt: 29_000 } };
-
-function createHost(text, index, scene) {
-  const entries = text.split(" ").filter(Boolean);
-  const bytes = new TextEncoder().encode(entries.map((entry) => `${entry}\n`).join(""));
-  return {
-    name: `n${index}`,
-    address: `10.0.0.${scene.oneHost ? 1 : index + 1}`,
-    end: scene.crashed === index ? "crashed" : scene.ending ? "running" : "exited",
-    log: text.trim() === "-" ? null : {
-      bytes,
-      lineTimes: [...entries.keys()],
-      grewAt: scene.grewAt?.[index] ?? 100,
-      warning: null,
-      ...scene.log,
-    },
-  };
-}
-
-/** In `traffic`, "0>1" is a link on which data arrived, and "0!1" one on which it was dropped. */
-function createTraffic(hosts, traffic) {
-  const links = hosts.map((_, from) =>
-    hosts.map((_, to) => {
-      const received = Number(traffic?.includes(`${from}>${to}`) ?? from !== to);
-      return { sent: traffic?.includes(`${from}!${to}`) ? 1 : received, received };
-    })
-  );
-  const totals = hosts.map((_, host) => ({
-    sent: links[host].filter(({ sent }) => sent > 0).length,
-    received: links.filter((row) => row[host].received > 0).length,
-  }));
-  return { links, hosts: totals };
-}
-
-/** Asserts on "VERDICT PROPERTY: SENTENCE. ADVICE" for logs such as "a b | b a", after 30 s. */
-function expect(logs, scene, expected) {
-  const hosts = logs.split("|").map((text, index) => createHost(text, index, scene));
-  const run = readLogs({
-    hosts,
-    ending: scene.ending ?? "exited",
-    stderrExcerpt: scene.stderrExcerpt ?? null,
-    missedFaults: { ...EMPTY_FAULT_PLAN, ...scene.missed },
-    notes: [],
-    lastPacketAt: scene.lastPacketAt ?? 29_900,
-    lastOutputAt: scene.lastOutputAt ?? null,
-    script: { steps: [], programs: [], typed: [], outcomes: [], ...scene.script },
-    record: {
-      endedAt: 30_000,
-      plan: { ...EMPTY_FAULT_PLAN, ...scene.plan },
-      traffic: { lost: scene.lost ?? 0, cut: 0, duplicated: 0, types: new Map([["udp", 9]]) },
-      nodeError: null,
-      ...scene.record,
-    },
-    network: {
-      ...createTraffic(hosts, scene.traffic),
-      closedPorts: [],
-      unknownAddresses: [],
-      receiveBufferDrops: [],
-      loopbackPackets: [],
-      overload: { ...NO_OVERLOAD, ...scene.overload },
-      ...scene.network,
-    },
-  }, {
-    order: ["total"],
-    uniform: false,
-    deliveries: null,
-    stallMs: 10_000,
-    relays: [],
-    comparesLogs: true,
-    ...scene,
-  });
-  const { verdict, reason, findings } = checkSocketRun(run, compareLogs(run));
-  assert.match(`${verdict} ${reason?.property}: ${reason?.sentence}. ${reason?.advice}`, expected);
-  return findings;
-}
 
 Deno.test("by default, logs need total order, agreement and no duplicates", () => {
   expect("a b | a b", {}, /^right/);
@@ -249,8 +172,8 @@ Deno.test("the usual bugs get their advice", () => {
   expect(logs, { network: { closedPorts } }, /No packet was lost/);
   expect(
     "|",
-    { ...STALLED, stderrExcerpt: { node: 1, isException: true } },
-    /a thread of n1.*--time/,
+    { ...STALLED, each: [{}, { exceptions: ["KeyError: 5"] }] },
+    /n1 threw "KeyError: 5.*--time/,
   );
 });
 
@@ -300,43 +223,6 @@ Deno.test("an error of the set-up makes no program wrong, unless its logs are in
   expect("a b | b a", { record: { nodeError } }, /^wrong total/);
 });
 
-/** Each check is a name, its conditions, and its mismatches. It was reached if it has those. */
-function scripted(...checks) {
-  const conditions = {
-    has: [],
-    once: [],
-    inOrder: [],
-    sameOrder: [],
-    lacks: [],
-    grows: null,
-    closedPort: null,
-  };
-  const steps = checks.map(([name, fields]) => (
-    { kind: "check", name, programs: [0], source: "log", ...conditions, ...fields }
-  ));
-  const outcomes = checks.flatMap(([, , mismatches], index) =>
-    mismatches === undefined ? [] : {
-      step: index + 1,
-      at: 0,
-      mismatches: mismatches.map(([kind, ...words]) => ({
-        kind,
-        words,
-        program: 0,
-        text: "x\x1b",
-      })),
-    }
-  );
-  const script = {
-    steps: [{ kind: "type" }, ...steps],
-    programs: [{ label: "n0", host: 0 }],
-    typed: [{ program: 0, text: "send a", step: 0, wasRead: true }],
-    outcomes,
-  };
-  return { ending: "script", comparesLogs: false, script };
-}
-
-const outcomesOf = (findings) => findings.slice(1).map(({ outcome }) => outcome).join(" ");
-
 Deno.test("a script's checks replace the comparison, and a failed one shows its evidence", () => {
   expect("a b | b a", scripted(["total", { has: ["a"] }, []]), /^right/);
   const scene = scripted(["all", { has: ["b"] }, []], ["all", { has: ["a"] }, [["missing", "a"]]]);
@@ -351,6 +237,7 @@ Deno.test("a script's checks replace the comparison, and a failed one shows its 
 });
 
 Deno.test("a missing word fails one check, and earns nothing in those that need it", () => {
+  const earlierStall = { kind: "stalled", program: 1, words: [] };
   const findings = expect(
     "x | x",
     scripted(
@@ -358,20 +245,23 @@ Deno.test("a missing word fails one check, and earns nothing in those that need 
       ["dependent", { once: ["a"] }, [["missing", "a"]]],
       ["another bug", { has: ["a"], lacks: ["b"] }, [["forbidden", "b"], ["missing", "a"]]],
       ["moves", { grows: true }, [["stalled"]]],
-      ["stops", { grows: false }, []],
+      ["stops", { grows: false }, [], { earlierStall }],
+      ["moves again", { grows: true }, [["stalled"]], { earlierStall }],
       ["unreached", { has: ["c"] }],
     ),
     /^wrong check:first/,
   );
   assert.equal(
     outcomesOf(findings),
-    "violated inconclusive violated violated inconclusive inconclusive",
+    "violated inconclusive violated violated inconclusive inconclusive inconclusive",
   );
 });
 
-Deno.test("a run with an unread line doesn't pass", () => {
+Deno.test("a line may be read late, but a run with an unread line doesn't pass", () => {
   const scene = scripted(["all", { has: ["a"] }, []]);
   scene.script.typed[0].wasRead = false;
+  expect("a | a", scene, /^right/);
+  Object.assign(scene.script, { unread: [0] });
   expect("a | a", scene, /^inconclusive protocol: n0 didn't read the typed line "send a"/);
 });
 
@@ -390,4 +280,24 @@ Deno.test("a failed check shows the waits and stops between the typed lines", ()
     "  (stop n0)",
     "Expected at n0: nothing listening on port 7.",
   ]);
+});
+
+Deno.test("a program that exits too early fails one check", () => {
+  const scene = scripted(
+    ["first", { has: ["a"] }, [["missing", "a"]]],
+    ["second", { has: ["b"] }, [["missing", "b"]]],
+  );
+  Object.assign(scene.script.typed[0], { wasRead: false, hasExited: true });
+  const findings = expect("x | x", scene, /^wrong check:first: .*n0 had exited before "send a"/);
+  assert.equal(outcomesOf(findings), "violated inconclusive");
+});
+
+Deno.test("in a scenario, a duplicate or a gap doesn't also fail the count", () => {
+  const violated = (logs, givesCredit = true) =>
+    expect(logs, { deliveries: 2, givesCredit }, /^wrong/)
+      .filter(({ outcome }) => outcome === "violated").map(({ property }) => property);
+  assert.deepEqual(violated("a b b | a b"), ["integrity"]);
+  assert.deepEqual(violated("a b | a"), ["agreement"]);
+  assert.deepEqual(violated("a b c | a b"), ["agreement", "deliveries"]);
+  assert.deepEqual(violated("a b | a", false), ["agreement", "deliveries"]);
 });

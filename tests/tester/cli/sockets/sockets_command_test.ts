@@ -74,10 +74,18 @@ socketTest("--deliveries ends a run, and missing delay and faults are reported",
   assert.match(stderr, /came too late: --crash 1@/);
 });
 
-socketTest("a program that sends to localhost is wrong", async (cwd) => {
+socketTest("a program that sends to localhost is an error of the set-up", async (cwd) => {
   const { code, verdict } = await test(cwd, `${OPTIONS} --peers 2 -- ${PEER} localhost`);
-  assert.equal(code, 3);
+  assert.equal(code, 1);
   assert.match(verdict.advice, /send to localhost/);
+});
+
+socketTest("a refused connection on one host reaches nobody, and usage is quoted", async (cwd) => {
+  const code = "import socket; print('usage: p PORT'); exit(socket.socket().connect_ex(('', 9)))";
+  Deno.writeTextFileSync(`${cwd}/p.py`, code);
+  const { verdict } = await test(cwd, `--peers 2 --one-host -- ${PYTHON.join(" ")} p.py`);
+  assert.equal(verdict.verdict, "inconclusive");
+  assert.match(verdict.sentence, /before it reached another program; .*"usage: p PORT"/);
 });
 
 socketTest("peers that talk only to a role without a log pass only if it relays", async (cwd) => {
@@ -102,8 +110,13 @@ socketTest("a program that fails or hangs has its stderr shown", async (cwd) => 
     cwd,
     "--peers 2 -- sh -c 'seq {index}; [ {index} = 0 ] && exit; echo oops >&2; exit 7'",
   );
-  assert.deepEqual([failed.code, failed.verdict.witness.stderr], [3, ["oops"]]);
+  assert.deepEqual([failed.code, failed.verdict.stderr], [1, ["oops"]]);
   assert.match(failed.stderr, /when a program failed: 0 at n0, 1 at n1/);
+  const late = await test(
+    cwd,
+    `${OPTIONS} --peers 2 -- sh -c '${PEER}; [ {index} = 0 ] || { echo oops >&2; exit 7; }'`,
+  );
+  assert.deepEqual([late.code, late.verdict.witness.stderr], [3, ["done", "oops"]]);
   const hung = await test(
     cwd,
     "--peers 2 --time 3s --settle 0s -- sh -c 'echo stuck >&2; sleep 600'",
@@ -142,9 +155,9 @@ socketTest("one scenario grades many folders, but none without namespaces", asyn
   Deno.writeTextFileSync(`${cwd}/class.txt`, "ada ada\nben ben\n");
   const args = `${OPTIONS} --grade class.txt --scenario roles.json --out out`;
   const { code, all } = await test(cwd, args);
-  assert.equal(code, 3);
+  assert.equal(code, 1);
   const grades = all("grade").map(({ name, verdict }) => `${name} ${verdict}`);
-  assert.deepEqual(grades.sort(), ["ada right", "ben wrong"]);
+  assert.deepEqual(grades.sort(), ["ada right", "ben inconclusive"]);
   Deno.writeTextFileSync(`${cwd}/unshare`, "#!/bin/sh\necho denied >&2; exit 1", { mode: 0o755 });
   assertRefused(await test(cwd, args, { PATH: cwd }), 1, /Cannot create a private network/);
   assertRefused(await test(cwd, `${args} --crash 3@1s`), 2, /--crash: there is no process 3/);
@@ -272,9 +285,9 @@ socketTest("a class's results explain crashes and set-ups, in the class's column
   const rows = Deno.readTextFileSync(`${cwd}/pages/grades.csv`).trim().replaceAll('"', "").split(
     "\r\n",
   );
-  assert.match(rows[0], /^name,right,tests,sockets,common(,warnings)?$/);
+  assert.match(rows[0], /^name,right,tests,sockets,common(,warnings)?,reason$/);
   const verdicts = rows.slice(1).map((row) => row.split(",")[3]);
-  assert.deepEqual(verdicts, ["right", "wrong", "wrong", "inconclusive", "inconclusive"]);
+  assert.deepEqual(verdicts, ["right", "wrong", "inconclusive", "inconclusive", "inconclusive"]);
   const index = Deno.readTextFileSync(`${cwd}/pages/index.html`);
   assert.match(
     index,

@@ -130,7 +130,15 @@ Deno.test("the end of a pause doesn't resume a program that the script has stopp
 Deno.test("words are found in any text, and each condition names its own", () => {
   const mismatches = (conditions, ...texts: string[]) =>
     findMismatches(
-      { has: [], once: [], inOrder: [], sameOrder: [], lacks: [], ...conditions },
+      {
+        has: [],
+        once: [],
+        inOrder: [],
+        sameOrder: [],
+        lacks: [],
+        ...conditions,
+        required: Object.values({ ...conditions, lacks: [] }).flat(),
+      },
       texts.map((text, program) => ({ program, text })),
     ).map(({ kind, program, words }) => `${kind} ${program} ${words}`);
   assert.deepEqual(mismatches({ once: ["a"], inOrder: ["a", "b"], lacks: ["c"] }, "1:a2:b"), []);
@@ -194,4 +202,106 @@ Deno.test("a word that the pattern leaves out of a log on stderr is missing", ()
   programs.stderr = ["deliver a", "queued b"];
   assert.equal(until(), "script 2050");
   assert.deepEqual(outcomes(), ["550", "2050 missing 1"]);
+});
+
+Deno.test("of the steps that may see growth once, the second that does fails", () => {
+  const outcomesOf = (...growing) => {
+    const { until, programs, outcomes } = scene([0, 1].flatMap((id) => [
+      { host: `p${id}`, type: "unlock", interval: "0s" },
+      { check: "x", host: `p${id}`, grows: "once" },
+    ]));
+    // The log has grown by the time that the check begins.
+    programs.onLine = (id) => programs.logs[id] += growing.includes(id) ? "token" : "";
+    until();
+    return outcomes();
+  };
+  assert.deepEqual(outcomesOf(0), ["550", "1050"]);
+  assert.deepEqual(outcomesOf(1), ["1050", "1050"]);
+  assert.deepEqual(outcomesOf(0, 1), ["550", "550 grewToo 1"]);
+});
+
+Deno.test("a pause isn't waited for in a log that has stalled", () => {
+  const { until, outcomes } = scene(
+    [true, false].map((grows) => ({ check: "x", host: "p0", grows })),
+  );
+  until();
+  assert.deepEqual(outcomes(), ["2050 stalled 0", "2050"]);
+});
+
+Deno.test("a program that has exited lacks no words, but only if it was allowed to", () => {
+  const resultOf = (mayExit, exits, log = "") => {
+    const { run, until, programs, outcomes } = scene([
+      { host: "p0", type: "leave", mayExit },
+      { host: "p0", type: "join" },
+      { check: "x", host: "p0", has: ["a"], lacks: ["b"] },
+    ]);
+    programs.logs[0] = log;
+    programs.onLine = (id, line) => {
+      if (line !== "join" || !exits) return;
+      programs.deaf.add(id);
+      run.handleExit(id, 0);
+    };
+    until();
+    const lost = run.scriptRecord.typed.filter(({ hasExited }) => hasExited).map(({ text }) =>
+      text
+    );
+    return [outcomes()[0].replace(/^\d+ ?/, ""), ...lost];
+  };
+  assert.deepEqual(resultOf(true, true), [""]);
+  assert.deepEqual(resultOf(true, true, "b"), ["forbidden 0"]);
+  assert.deepEqual(resultOf(true, false), ["missing 0"]);
+  assert.deepEqual(resultOf(false, true), ["missing 0", "join"]);
+});
+
+Deno.test("empty log files are blamed on an uncaught exception in any program", () => {
+  const errorOf = (stderr) => {
+    const { run, until, programs } = virtualRun({
+      roles: [{ name: "s", command: "ada.py", log: "none" }, { ...PEERS, log: { file: "log" } }],
+      script: [{ check: "x", host: "p", has: ["a"] }],
+    });
+    programs.stderr[0] = stderr;
+    until();
+    return `${run.nodeError!.kind}: ${run.nodeError!.sentence}`;
+  };
+  assert.match(errorOf("Traceback (most recent call last):"), /^end: s threw an exception/);
+  assert.match(errorOf("java.io.EOFException\n\tat A.run(A.java:3)"), /^setUp: p0 had an empty/);
+});
+
+Deno.test("a check notes whether logs were still growing when it gave up", () => {
+  const wasBusy = (lastGrowthAt) => {
+    const { run, until } = scene([{ check: "x", host: "p0", has: ["a"] }]);
+    until(Infinity, (now) => now <= lastGrowthAt && run.handleLogGrowth(1, now));
+    return run.scriptRecord.outcomes[0].wasBusy;
+  };
+  assert.deepEqual([wasBusy(1000), wasBusy(1500)], [false, true]);
+});
+
+Deno.test("a script ends early if its first lines cause neither growth nor a packet", () => {
+  const errorOf = (packets) => {
+    const { run, until, programs } = scene([
+      { host: "p0", type: "start" },
+      { check: "x", host: "p", grows: true },
+    ]);
+    programs.packets = packets;
+    until();
+    return run.nodeError?.sentence;
+  };
+  assert.equal(errorOf(0), 'p0 and the others sent no packet after "start"');
+  assert.equal(errorOf(1), undefined);
+});
+
+Deno.test("another condition starts a new series of steps that may see growth once", () => {
+  const watch = [{ host: "p0", type: "a", interval: "0s" }, {
+    check: "x",
+    host: "p0",
+    grows: "once",
+  }];
+  const { until, programs, outcomes } = scene([
+    ...watch,
+    { check: "x", host: "p0", has: ["a"] },
+    ...watch,
+  ]);
+  programs.onLine = (id, line) => programs.logs[id] += line;
+  until();
+  assert.deepEqual(outcomes(), ["550", "550", "550"]);
 });

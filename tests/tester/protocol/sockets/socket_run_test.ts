@@ -148,20 +148,16 @@ Deno.test("a changed prompt and a slow build are errors of the set-up", () => {
   }
 });
 
-Deno.test("a missing file is an error of the set-up only if --role names it", () => {
-  const kindOf = (text, stderr, isAssigned = true) => {
-    const commands = isAssigned ? [{ name: "p", text, command: text.split(" ") }] : [];
-    const { run, programs } = virtualRun({ roles: [{ name: "p", command: text }] }, {}, commands);
-    run.handleError(0, "end", { sentence: "exited", advice: "Look" }, 0);
+Deno.test("a program's record names its exception, whether or not it was caught", () => {
+  const recordOf = (stderr) => {
+    const { run, programs } = scene([PEERS]);
     programs.stderr[0] = stderr;
-    run.handleEndOfOutput();
-    return run.nodeError!.kind;
+    const { exceptions, errorLine } = run.programRecords[0];
+    return [exceptions[0], errorLine];
   };
-  const python = "python3: can't open file '/x/ben.py': [Errno 2] No such file or directory";
-  assert.equal(kindOf("python3 ben.py", python), "setUp");
-  assert.equal(kindOf("java a.Ben", "Error: Could not find or load main class a.Ben"), "setUp");
-  assert.equal(kindOf("node ./b/c.js", "Error: Cannot find module '/x/b/c.js'"), "setUp");
-  assert.equal(kindOf("python3 ben.py", python, false), "end");
-  assert.equal(kindOf("python3 ada.py ben x 2", python), "end");
-  assert.equal(kindOf("python3 ada.py", "ada.py: words.txt: No such file or directory"), "end");
+  const python = "Exception in thread T:\nTraceback (most recent call last):\n  f()\nKeyError: 5\n";
+  assert.deepEqual(recordOf(`${python}bye\n`), ["KeyError: 5", "bye"]);
+  const java = "java.net.UnknownHostException: t2";
+  assert.deepEqual(recordOf(`${java}\n\tat A.run(A.java:3)\n`), [java, java]);
+  assert.deepEqual(recordOf("IOError: retrying\n"), [undefined, "IOError: retrying"]);
 });

@@ -45,7 +45,6 @@ export function virtualRun(file, rules = {}, roleCommands?) {
     startClock: () => actions.push(`${now} clock`),
     stdoutTail: () => "",
     stderrTail: (id) => programs.stderr[id],
-    hasFile: (_, path) => PROGRAM_FILES.includes(path),
     isPortOpen: (_, port) => programs.ports.has(port),
     type(id, line) {
       actions.push(`${now} type ${id} ${line}`);

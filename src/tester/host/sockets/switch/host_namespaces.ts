@@ -72,15 +72,16 @@ export function macAddressOf(host: number): Uint8Array {
   return Uint8Array.of(2, 0, 0, 0, 0, host + 1);
 }
 
-/** Returns how many datagrams a host's programs have read, or lost to a full receive buffer. */
-export function readUdpCounter(
+/** Returns how many datagrams a host has read or lost, or how many connections it has accepted. */
+export function readCounter(
   { net }: HostNamespaces,
-  name: "InDatagrams" | "RcvbufErrors",
+  protocol: "Udp" | "Tcp",
+  name: "InDatagrams" | "RcvbufErrors" | "PassiveOpens",
 ): number {
   using _restore = saveNetworkNamespace();
   systemCall("setns", net, CLONE_NEWNET);
   const [names, values] = Deno.readTextFileSync("/proc/thread-self/net/snmp").split("\n")
-    .filter((line) => line.startsWith("Udp:"))
+    .filter((line) => line.startsWith(`${protocol}:`))
     .map((line) => line.split(" "));
   return Number(values![names!.indexOf(name)]);
 }

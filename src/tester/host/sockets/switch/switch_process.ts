@@ -23,7 +23,7 @@ import {
   countLoopbackPackets,
   createHosts,
   type HostNamespaces,
-  readUdpCounter,
+  readCounter,
 } from "./host_namespaces.ts";
 import { mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
 import { SwitchHost } from "./switch_host.ts";
@@ -59,10 +59,13 @@ function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): vo
   const readCounters = (read: (namespaces: HostNamespaces) => number): number[] =>
     opened.namespaces.map((each, i) => machineOf(settings.hosts, i) === i ? read(each) : 0);
   const record = {
-    ...host.close(readCounters((each) => readUdpCounter(each, "InDatagrams"))),
+    ...host.close(readCounters((each) => readCounter(each, "Udp", "InDatagrams"))),
     hitCaptureLimit: capture?.hitLimit ?? false,
-    receiveBufferDrops: readCounters((each) => readUdpCounter(each, "RcvbufErrors")),
+    receiveBufferDrops: readCounters((each) => readCounter(each, "Udp", "RcvbufErrors")),
     loopbackPackets: readCounters(countLoopbackPackets),
+    accepted: readCounters((each) =>
+      readCounter(each, "Udp", "InDatagrams") + readCounter(each, "Tcp", "PassiveOpens")
+    ),
   };
   for (const message of host.flights.finish()) write(message);
   reply({ kind: "closed", record });
