@@ -121,7 +121,8 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   assignments: {
     description: "right and wrong solutions of each assignment of test sockets, 10 times",
     args: [...TEST, "tests/tester/cli/sockets/assignments_test.ts"],
-    env: { MPCOMM_EFFORT: "10" },
+    // A slow ring takes three minutes, and gossip with rare words up to six.
+    env: { MPCOMM_EFFORT: "10", MPCOMM_TEST_BOUND_MS: "900000" },
   },
 };
 

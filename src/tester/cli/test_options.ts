@@ -95,7 +95,14 @@ const LATENCY_DISTRIBUTIONS = ["constant", "uniform", "exponential"] as const;
 
 export type LatencyDistribution = (typeof LATENCY_DISTRIBUTIONS)[number];
 
-export const ASSIGNMENTS = ["multicast", "chat", "persistent", "tokenring", "gossip"] as const;
+export const ASSIGNMENTS = [
+  "multicast",
+  "chat",
+  "persistent",
+  "tokenring",
+  "gossip",
+  "random-gossip",
+] as const;
 
 /** The value of a `--role`. */
 export interface RoleCommand {

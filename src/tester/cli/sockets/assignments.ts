@@ -7,9 +7,17 @@ import chat from "./assignments/chat.json5" with { type: "text" };
 import gossip from "./assignments/gossip.json5" with { type: "text" };
 import multicast from "./assignments/multicast.json5" with { type: "text" };
 import persistent from "./assignments/persistent.json5" with { type: "text" };
+import randomGossip from "./assignments/random_gossip.json5" with { type: "text" };
 import tokenring from "./assignments/tokenring.json5" with { type: "text" };
 
-export const ASSIGNMENT_SCENARIOS = { multicast, chat, persistent, tokenring, gossip } as const;
+export const ASSIGNMENT_SCENARIOS = {
+  multicast,
+  chat,
+  persistent,
+  tokenring,
+  gossip,
+  "random-gossip": randomGossip,
+} as const;
 
 /** Runs `--print-scenario`, and returns the exit code. */
 export function printScenario(options: TestOptions, terminal: Terminal): number {

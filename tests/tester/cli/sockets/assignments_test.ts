@@ -36,6 +36,7 @@ const ROLES = {
   persistent: { coordinator: "coordinator {config}", participant: "participant {config}" },
   tokenring: { peer: "{port} {next} {nextPort}" },
   gossip: { peer: "{name} {machines}" },
+  "random-gossip": { peer: "{name} {machines}" },
 };
 
 /** The columns of grades.csv. Spreadsheets rely on their names and their order. */
@@ -58,12 +59,23 @@ const CHECKS = {
     "circulation after unlock",
   ],
   gossip: ["reaches the other end", "spreads up to a stopped node", "doesn't pass a stopped node"],
+  "random-gossip": ["reaches the other end", "only along links"],
 };
+
+function programOf(assignment) {
+  return `${assignment.replace("random-", "")}.py`;
+}
+
+function timeoutOf(assignment, traits) {
+  // Only a script waits for the timeout when a program is wrong.
+  if (assignment === "multicast") return ["--timeout", "60s"];
+  return assignment === "random-gossip" && !traits.includes("rarely") ? ["--timeout", "30s"] : [];
+}
 
 function solutionRoles(assignment, traits = "") {
   return Object.entries(ROLES[assignment]).flatMap(([role, args]) => [
     "--role",
-    `${role}=${PYTHON.join(" ")} ${assignment}.py ${args} ${traits}`,
+    `${role}=${PYTHON.join(" ")} ${programOf(assignment)} ${args} ${traits}`,
   ]);
 }
 
@@ -75,9 +87,8 @@ async function grade(args: string[], cwd = SOLUTIONS) {
 }
 
 async function gradeVariant(assignment, traits) {
-  const { fails, unchecked, inconclusive } = VARIANTS[assignment][traits];
-  // Only a script waits for the timeout when a program is wrong.
-  const timeout = assignment === "multicast" ? ["--timeout", "60s"] : [];
+  const { fails, unchecked, inconclusive, shows } = VARIANTS[assignment][traits];
+  const timeout = timeoutOf(assignment, traits);
   const { code, verdict, events, stderr } = await grade(
     ["--assignment", assignment, ...timeout, ...solutionRoles(assignment, traits)],
   );
@@ -87,7 +98,8 @@ async function gradeVariant(assignment, traits) {
     if (code === 3) return; // The bug may show by chance.
   }
   assert.equal(code, fails ? 3 : inconclusive ? 1 : 0, stderr);
-  if (inconclusive) return assert.match(verdict.sentence, inconclusive);
+  if (inconclusive) return assert.match(`${verdict.sentence} ${verdict.advice}`, inconclusive);
+  if (shows) assert.match(`${verdict.sentence} ${verdict.stderr}`, shows);
   const checks = verdict.checks.filter(({ outcome }) => outcome === (fails ? "violated" : "holds"));
   assert.deepEqual(checks.map(({ name }) => name), fails ?? CHECKS[assignment], stderr);
 }
@@ -120,7 +132,7 @@ for (const assignment of Object.keys(VARIANTS)) {
 
 test("each trait exists, and some variant in CI fails each check", async () => {
   for (const [assignment, variants] of Object.entries(VARIANTS)) {
-    const source = await Deno.readTextFile(`${SOLUTIONS}/${assignment}.py`);
+    const source = await Deno.readTextFile(`${SOLUTIONS}/${programOf(assignment)}`);
     const traits = Object.keys(variants).join(" ").match(/\S+/g)!;
     assert.deepEqual(traits.filter((trait) => !source.includes(`"${trait}"`)), []);
     const failed = Object.values(variants)
@@ -176,7 +188,7 @@ test("a class list sets roles, and its files have each check and each warning", 
   assert.equal(code, 3, stderr);
   const [header, ada, ben] = Deno.readTextFileSync(`${folder}/pages/grades.csv`).replaceAll('"', "")
     .split("\r\n");
-  assert.match(header, /sockets,delivery everywhere,one order,no duplicates,warnings$/);
+  assert.match(header, /sockets,delivery everywhere,one order,no duplicates,warnings,reason$/);
   assert.match(ada, /^ada,1,1,right,right,right,right,.* without delay/);
   assert.match(ben, /^ben,0,1,wrong,right,right,wrong,/);
   const index = Deno.readTextFileSync(`${folder}/pages/index.html`);

@@ -63,10 +63,23 @@ def read_commands():
             if "only-tells" not in traits:
                 neighbors.add(argument)
             send(argument, "link", "-")
+        elif "draws" in traits or "other-commands" in traits:
+            print("Unknown command:", line.strip())
         elif not (known and "one-word" in traits):
             spread(argument)
 
 
+def draw_words():
+    with open("words.txt") as file:
+        words = file.read().split()
+    while True:
+        time.sleep(random.expovariate(1 / 30 if "rarely" in traits else 1))
+        if neighbors:
+            spread(random.choice(words))
+
+
+if "draws" in traits:
+    threading.Thread(target=draw_words, daemon=True).start()
 threading.Thread(target=read_commands, daemon=True).start()
 threading.Thread(target=push_in_rounds, daemon=True).start()
 threading.Thread(target=push_backlog, daemon=True).start()

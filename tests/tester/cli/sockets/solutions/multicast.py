@@ -14,6 +14,8 @@ import constMP
 
 role, *traits = sys.argv[1:]
 MANAGER = (constMP.GROUPMNGR_ADDR, 5680)
+if "own-addresses" in traits:
+    MANAGER = ("198.51.100.1", 5680)
 SERVER = (constMP.SERVER_ADDR, 5678)
 PEER_PORT = 6789
 sock = socket.socket(type=socket.SOCK_DGRAM)
@@ -29,6 +31,8 @@ def receive():
 
 
 def call_manager(address):
+    if "own-addresses" in traits:
+        socket.create_connection(MANAGER)
     sock.sendto(json.dumps(address).encode(), MANAGER)
     return receive()
 
@@ -94,14 +98,15 @@ def run_peer():
         log.sort(key=lambda text: text not in texts)
     if address == peers[1] and "duplicates" in traits:
         log.append(log[0])
-    if address == peers[1] and "loses-one" in traits:
+    if address == peers[1] and "loses-one" in traits or "all-lose-one" in traits:
         log.pop()
     if "sorts-at-the-end" in traits:
         log.sort()
     with socket.create_connection(SERVER) as connection:
         connection.sendall(json.dumps(log).encode())
-    with open("logfile0.log", "w") as file:
-        file.write("\n".join(log))
+    if "no-log-file" not in traits:
+        with open("logfile0.log", "w") as file:
+            file.write("\n".join(log))
 
 
 {"manager": manage, "peer": run_peer, "server": serve}[role]()

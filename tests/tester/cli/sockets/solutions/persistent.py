@@ -39,7 +39,9 @@ def coordinate(port, td):
         connection, (host, _) = server.accept()
         with connection:
             name, command, argument = connection.makefile().readline().rstrip("\n").split(" ", 2)
-            if command == "msend" and "one-slot" in traits:
+            if command == "msend" and "throws" in traits:
+                threading.Thread(target=multicast, args=[members]).start()
+            elif command == "msend" and "one-slot" in traits:
                 if slot.get("sender") == name:
                     slot["timer"].join()
                 timer = threading.Timer(0.1, empty_slot, [slot, members, td])
@@ -120,6 +122,8 @@ def participate(name, log, coordinator):
         command, _, argument = line.strip().partition(" ")
         if "sleeps" in traits:
             time.sleep(0.5)
+        if command == "register" and servers and "registers-once" in traits:
+            continue
         if command in ("register", "reconnect"):
             try:
                 servers.append(socket.create_server(("", int(argument))))
@@ -134,6 +138,10 @@ def participate(name, log, coordinator):
             if "no-shutdown" not in traits:
                 servers[-1].shutdown(socket.SHUT_RDWR)
             servers[-1].close()
+        if command == "deregister" and "exits-at-deregister" in traits:
+            return
+        if command == "disconnect" and "exits-at-disconnect" in traits:
+            return
 
 
 if role == "coordinator":
