@@ -7,10 +7,10 @@
  * entry i is committed when        every member has sent stored ⟨j⟩ with j ≥ i
  * ```
  *
- * Ordering before storing costs one more network delay than acknowledging segments once they are
- * stored. In return all logs are prefixes of one sequence, so a cut is one number, catching up is
- * copying, and a slow disk doesn't look like a congested path to the transport. Derecho separates
- * delivery from persistence in the same way (Jha et al. 2019).
+ * Ordering before storing costs one more network delay whenever the sender changes; see
+ * `DurableOrdering`. In return all logs are prefixes of one sequence, so a cut is one number, catching
+ * up is copying, and a slow disk doesn't look like a congested path to the transport. Derecho
+ * separates delivery from persistence in the same way (Jha et al. 2019).
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -21,9 +21,13 @@ import type { Millis, ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
 import type { PathHints } from "../../../multicast/protocol/discovery/named_group_options.ts";
 import type { FrameOutbox } from "../../../multicast/protocol/frame.ts";
-import { GroupProcess } from "../../../multicast/protocol/group_process.ts";
+import {
+  DEFAULT_GROUP_FACTORIES,
+  GroupProcess,
+} from "../../../multicast/protocol/group_process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
 import type { DurableLog } from "./durable_log.ts";
+import { DurableOrdering } from "./durable_ordering.ts";
 import { isValidEntry } from "./log_entry.ts";
 import type { Stored } from "./messages.ts";
 import type { DurableView } from "./roster.ts";
@@ -91,7 +95,7 @@ export class ActiveView {
         onReceive: () => {},
         deliver: (sender, _seq, _time, payload) => {
           if (!isValidEntry(payload)) { // All members leave it out of the log.
-            if (sender === this.#self) this.#onMarkerOrdered?.();
+            if (sender === this.#self) this.#finishMarker();
             return;
           }
           assert(log.state.vote.promisedBallot === 0, "freeze: nothing is ordered after a promise");
@@ -100,6 +104,12 @@ export class ActiveView {
           log.append(entry, view.number);
           onAppend(entry);
         },
+      },
+      {
+        ...DEFAULT_GROUP_FACTORIES,
+        // No `stored` follows a marker, so only its stability shows that the members are in the view.
+        makeOrdering: (_, ordering) =>
+          new DurableOrdering(ordering, () => this.#onMarkerOrdered !== null),
       },
     );
   }
@@ -170,6 +180,12 @@ export class ActiveView {
     let committed = Infinity;
     for (const index of storedIndices) committed = Math.min(committed, index);
     return committed;
+  }
+
+  #finishMarker(): void {
+    const onOrdered = this.#onMarkerOrdered;
+    this.#onMarkerOrdered = null;
+    onOrdered?.();
   }
 
   #updateCommit(now: Millis): void {
