@@ -227,7 +227,12 @@ export const decodeFetchRequest: (value: unknown) => FetchRequest = messages<Fet
     after: count,
     afterView: uint32,
     maxBytes,
-    forward: optional(record<Forward>({ view: uint32, entries, maxIndex: optional(count) })),
+    forward: optional(record<Forward>({
+      view: uint32,
+      entries,
+      maxIndex: optional(count),
+      maxWaitMs: optional(count),
+    })),
   },
   "fetch-snapshot": {
     groupId: randomId,

@@ -390,10 +390,15 @@ export class DurableHost implements DatagramHandler {
     return serveRequests(connection, request, (fetch) => this.#serve(decodeFetchRequest(fetch)));
   }
 
-  #serve(request: FetchRequest): FetchReply {
-    let reply: FetchReply = { type: "unavailable" };
-    this.actOnDisk((group) => reply = group.serve(request, performance.now()));
-    return reply;
+  #serve(request: FetchRequest): Promise<FetchReply> {
+    return new Promise((respond) => {
+      let isAccepted = false;
+      this.actOnDisk((group) => {
+        group.serve(request, respond, performance.now());
+        isAccepted = true;
+      });
+      if (!isAccepted) respond({ type: "unavailable" });
+    });
   }
 
   #handleRequest(request: unknown): MemberReply {
@@ -435,6 +440,7 @@ export class DurableHost implements DatagramHandler {
     this.#udpMonitor?.close();
     this.#leaveCompletion.resolve();
     this.#group?.abandon();
+    this.#group?.releaseReplies(performance.now()); // The server waits for its handlers.
     this.#sender?.close();
     this.#network?.closeConnections();
     this.#fetchClient.close();

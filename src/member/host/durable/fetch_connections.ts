@@ -22,7 +22,7 @@ export function isFetchRequest(request: unknown): boolean {
   return type === "fetch-log" || type === "fetch-snapshot";
 }
 
-/** Answers requests until the connection closes, or `serve` throws. */
+/** Answers requests until the connection closes, or `serve` throws. It may return a promise. */
 export async function serveRequests(
   connection: TcpConnection,
   firstRequest: unknown,
@@ -30,7 +30,7 @@ export async function serveRequests(
 ): Promise<void> {
   connection.setDeadline(IDLE_TIMEOUT_MS);
   for (let request = firstRequest; request !== undefined; request = await connection.receive()) {
-    const frame = encodeFrame(serve(request), MAX_FETCH_REPLY_BYTES);
+    const frame = encodeFrame(await serve(request), MAX_FETCH_REPLY_BYTES);
     if (!await connection.sendFrame(frame)) return;
     // Free the frame now. The garbage collector would let dozens of them pile up.
     (frame.buffer as ArrayBuffer).transfer(0);

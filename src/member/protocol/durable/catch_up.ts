@@ -41,6 +41,9 @@ const UPLOAD_BYTES_PER_MS = 100;
 /** A provider that fails is asked at most this often. */
 const RETRY_MS: Millis = 250;
 
+/** A learner returns to a nearer provider this long after it has failed. */
+const RETURN_MS: Millis = 10_000;
+
 /** After this many failures in a row, a download gives way to one from another provider. */
 const MAX_DOWNLOAD_FAILURES = 8;
 
@@ -128,6 +131,7 @@ export class CatchUp {
     const learner = this.#context.learner();
     const isFollowing = learner?.isRunning &&
       ahead.every(({ status }) => status.view === learner.view.number);
+    learner?.findNearer(learner.providers.filter(({ from }) => this.#isDependable(from, now)));
     if (isFollowing && !this.isDownloading && now < learner.fetchAt) {
       this.deadline = learner.fetchAt;
       return;
@@ -167,6 +171,12 @@ export class CatchUp {
     return sum(forward.entries.map(({ length }) => length)) / UPLOAD_BYTES_PER_MS;
   }
 
+  #isDependable(provider: Member, now: Millis): boolean {
+    const failure = this.#lastFailure;
+    const hasFailed = failure?.providerId === provider.id && now - failure.at < RETURN_MS;
+    return !hasFailed && !this.#context.hasPathFailed(provider);
+  }
+
   #isAhead({ status, addressee }: Heartbeat): boolean {
     const log = this.#log;
     if (status.groupId === null) return false;
@@ -178,7 +188,7 @@ export class CatchUp {
 
   /**
    * Prefers the provider of an unfinished download, since another one has a different snapshot.
-   * Otherwise takes a learner's usual one, or else the most advanced one that hasn't just failed.
+   * Otherwise takes the one that a learner prefers, or else the most advanced one that hasn't just failed.
    * A provider whose path has failed comes last.
    */
   #chooseProvider(providers: readonly Heartbeat[], now: Millis): Heartbeat | undefined {

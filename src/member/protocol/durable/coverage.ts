@@ -22,6 +22,8 @@ export const DURABLE_COVERAGE_POINTS = {
   // Slow members.
   learnerViewStarted: new CoveragePoint("a slow process followed a view as a learner"),
   forwarded: new CoveragePoint("a member accepted a learner's messages"),
+  replyDelayed: new CoveragePoint("a member delayed its reply until a learner's commit"),
+  providerChanged: new CoveragePoint("a learner turned to a nearer member"),
   forwardRepeated: new CoveragePoint("a learner repeated messages that had been accepted"),
   forwardOutdated: new CoveragePoint("a learner was too far behind to forward its calls"),
   // The program.

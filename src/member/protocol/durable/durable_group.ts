@@ -14,8 +14,8 @@
  *   `suspect` for crashes;
  * - commands: `submit`, `requestRead`, `acceptSnapshot`, `setLagging`, `requestChange`, `leave` and
  *   `abandon`;
- * - time: `tick` does the work that is due, `sync` and `commit` store it, and `deadline` says when to
- *   call them next.
+ * - time: `tick` does the work that is due, `sync` and `commit` store it, `releaseReplies` follows
+ *   them, and `deadline` says when to call them next.
  *
  * The host ends each turn with `finishDurableTurn`. Any of these methods may throw a `StorageError`,
  * after which none may be called.
@@ -35,6 +35,7 @@ import { AckMonitor } from "./ack_monitor.ts";
 import { ActiveView } from "./active_view.ts";
 import type { BackupCursor } from "./backup.ts";
 import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
+import { DelayedFetches } from "./delayed_fetches.ts";
 import { DurableLog } from "./durable_log.ts";
 import { EventReporter } from "./event_reporter.ts";
 import { ForwardedQueue } from "./forwarded_queue.ts";
@@ -152,6 +153,10 @@ export class DurableGroup {
   readonly #reads: ReadBarrier;
   readonly #part: Participation;
   readonly #lag: LagMonitor;
+  readonly #fetches = new DelayedFetches({
+    makeReply: (request, now) => this.#makeReply(request, now),
+    isCommitPending: (entry, view) => !this.hasLeft && this.#part.isCommitPending(entry, view),
+  });
   readonly #replicationLag = new ReplicationLag();
   /** The length of the log at the last poll. */
   #polledIndex = 0;
@@ -245,6 +250,7 @@ export class DurableGroup {
       send: (to, message) => outbox.send(to, message),
       maySend: () => !this.isSendingPaused,
       awaitedIndex: () => this.#reads.awaitedIndex,
+      replyMs: (id) => this.#paceMonitor.replyMs(id),
     });
     this.#lag = new LagMonitor({
       self: this.self,
@@ -461,6 +467,7 @@ export class DurableGroup {
       this.#part.active?.deadline ?? Infinity,
       this.#paceMonitor.deadline,
       this.#reads.deadline,
+      this.#fetches.deadline,
       this.#pollAt,
     );
   }
@@ -496,13 +503,9 @@ export class DurableGroup {
     if (!this.hasLeft) this.#membership.receiveFetchReply(requestId, reply, now);
   }
 
-  /** Answers another process's `fetch`. */
-  serve(request: FetchRequest, now: Millis): FetchReply {
-    if (isPathProbe(request)) return { type: "unavailable", padding: request.padding };
-    if (this.hasLeft) return { type: "unavailable" };
-    const reply = this.#provider.serve(request, now);
-    const isLog = request.type === "fetch-log" && reply.type === "log";
-    return isLog ? this.#part.serveLearner(request, reply) : reply;
+  /** Answers another process's `fetch`. `respond` is called once: now, or by `releaseReplies`. */
+  serve(request: FetchRequest, respond: (reply: FetchReply) => void, now: Millis): void {
+    this.#fetches.serve(request, respond, now);
   }
 
   /** Starts a backup of what this member knows to be final. Returns null outside a view. */
@@ -643,6 +646,11 @@ export class DurableGroup {
     this.#deliver();
   }
 
+  /** Sends the delayed replies to fetches that are due; all of them once the process has left. */
+  releaseReplies(now: Millis): void {
+    this.#fetches.release(now);
+  }
+
   // --- Private
 
   get #isLeaving(): boolean {
@@ -670,6 +678,14 @@ export class DurableGroup {
     this.#membership.receiveHeartbeat(heartbeat, now);
     const { groupId, lastIndex } = heartbeat.status;
     if (groupId === this.#log.state.groupId) this.#feed.observeLog(lastIndex, now);
+  }
+
+  #makeReply(request: FetchRequest, now: Millis): FetchReply {
+    if (isPathProbe(request)) return { type: "unavailable", padding: request.padding };
+    if (this.hasLeft) return { type: "unavailable" };
+    const reply = this.#provider.serve(request, now);
+    const isLog = request.type === "fetch-log" && reply.type === "log";
+    return isLog ? this.#part.serveLearner(request, reply) : reply;
   }
 
   /** A learner may now have a reason to fetch. */

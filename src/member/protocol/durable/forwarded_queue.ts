@@ -8,10 +8,17 @@ import { type DurableView, learnersOf } from "./roster.ts";
 /** Further requests are refused above this size, and their learners repeat them. */
 const MAX_QUEUED_BYTES = 2 ** 20;
 
+/** A learner's latest message in the log. */
+interface Appended {
+  readonly seq: number;
+  readonly index: number;
+}
+
 export class ForwardedQueue {
   readonly #view: DurableView;
-  /** By the learner's process ID. */
+  /** Both by the learner's process ID. */
   readonly #acceptedSeqs = new Map<number, number>();
+  readonly #appended = new Map<number, Appended>();
   /** The queue is `#entries` from `#offset` on. */
   #entries: Uint8Array[] = [];
   #offset = 0;
@@ -60,6 +67,18 @@ export class ForwardedQueue {
     const entry = this.#entries[this.#offset++]!;
     this.#queuedBytes -= entry.length;
     return entry;
+  }
+
+  /** Must be called with each entry that the view appends to the log. */
+  onAppend(entry: Uint8Array, index: number): void {
+    const id = readSenderId(entry);
+    if (this.#acceptedSeqs.has(id)) this.#appended.set(id, { seq: readSeq(entry), index });
+  }
+
+  /** Returns an index up to which the log holds this accepted entry; Infinity if it doesn't yet. */
+  indexOf(entry: Uint8Array): number {
+    const appended = this.#appended.get(readSenderId(entry));
+    return appended !== undefined && appended.seq >= readSeq(entry) ? appended.index : Infinity;
   }
 
   /** A learner repeats a request whose reply was lost. */

@@ -26,6 +26,8 @@ export class Forwarder {
   #acceptedSeq = 0;
   /** Whether refused messages must go back to the queue, once the accepted ones are delivered. */
   #mustRewind = false;
+  /** Whether the latest reply found further messages waiting behind those in flight. */
+  #hasBacklog = false;
 
   constructor(session: ProgramSession, viewNumber: number) {
     this.#session = session;
@@ -41,6 +43,11 @@ export class Forwarder {
   /** Whether `take` would return messages that haven't been sent yet. */
   get hasNewMessages(): boolean {
     return this.#entries.length === 0 && !this.#mustRewind && this.#session.canMulticast;
+  }
+
+  /** Whether the program sends one message or batch at a time, and has nothing in flight. */
+  get isIdle(): boolean {
+    return this.targetId === null && !this.#hasBacklog;
   }
 
   /** Returns what to send along with a request to this member, if anything. */
@@ -62,6 +69,7 @@ export class Forwarder {
 
   /** Handles the reply to a request that had a `Forward`. */
   acknowledge({ forwardedSeq, lastIndex }: LogReply): void {
+    this.#hasBacklog = this.#session.canMulticast;
     if (forwardedSeq === undefined) return;
     this.#acceptedSeq = Math.max(this.#acceptedSeq, forwardedSeq);
     this.#entries = this.#entries.filter((entry) => readSeq(entry) > forwardedSeq);

@@ -1,12 +1,14 @@
 /**
  * One view of a durable group at one of its learners: a voter that is too slow to be waited for, like
- * a replica outside Kafka's in-sync set. It copies the log from a member, delivers what that member
- * knows to be committed, and forwards its program's messages in the same requests.
+ * a replica outside Kafka's in-sync set. It copies the log from the nearest member, delivers what that
+ * member knows to be committed, and forwards its program's messages in the same requests.
  */
 
 import { Backoff } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../../../multicast/protocol/views/view.ts";
+import { DURABLE_COVERAGE_POINTS } from "./coverage.ts";
+import { MAX_FETCH_WAIT_MS } from "./delayed_fetches.ts";
 import type { DurableLog } from "./durable_log.ts";
 import { Forwarder } from "./forwarder.ts";
 import type { Forward, Heartbeat, LogReply } from "./messages.ts";
@@ -26,6 +28,10 @@ const KEEPALIVE_MS: Millis = 10_000;
 /** After this many failures in a row, only a new view frees the messages that went to a member. */
 const MAX_TARGET_FAILURES = 3;
 
+/** A learner changes its provider only for one that replies in this share of the time, less 1 ms. */
+const NEARER_SHARE = 0.9;
+const NEARER_SLACK_MS: Millis = 1;
+
 export interface LearnerViewContext {
   readonly log: DurableLog;
   readonly peers: Peers;
@@ -34,6 +40,8 @@ export interface LearnerViewContext {
   maySend(): boolean;
   /** The last entry that a read waits for. */
   awaitedIndex(): number;
+  /** A member's round trip plus its sync time; Infinity if it isn't known. */
+  replyMs(id: number): Millis;
 }
 
 export class LearnerView {
@@ -42,6 +50,8 @@ export class LearnerView {
   readonly #backoff = new Backoff(FIRST_POLL_MS, FETCH_INTERVAL_MS);
   /** The member that has answered the latest request. */
   #providerId: number | null = null;
+  /** The member that replaces it, once no message is in flight. No new one is sent until then. */
+  #nearerId: number | null = null;
   #repliedAt: Millis = -Infinity;
   #pollMs: Millis = 0;
   #targetFailureCount = 0;
@@ -75,14 +85,14 @@ export class LearnerView {
   }
 
   get preferredId(): number | null {
-    return this.#forwarder.targetId ?? this.#providerId;
+    return this.#forwarder.targetId ?? this.#nearerId ?? this.#providerId;
   }
 
   /** When to send the next request. */
   get fetchAt(): Millis {
-    const { log, session, maySend, awaitedIndex } = this.#context;
-    if (this.#providerId === null) return -Infinity;
-    if (this.#forwarder.hasNewMessages && maySend()) return -Infinity;
+    const { log, session, awaitedIndex } = this.#context;
+    if (this.#providerId === null || this.preferredId === this.#nearerId) return -Infinity;
+    if (this.#forwarder.hasNewMessages && this.#maySend) return -Infinity;
     const isAwaited = session.queue.unsettledCount > 0 || awaitedIndex() > log.committedIndex;
     if (isAwaited && !session.isReplaying) return this.#repliedAt + this.#pollMs;
     const isBehind = log.committedIndex < log.lastIndex ||
@@ -90,12 +100,29 @@ export class LearnerView {
     return this.#repliedAt + (isBehind ? FETCH_INTERVAL_MS : KEEPALIVE_MS);
   }
 
+  /** Looks for a nearer provider among these. Must be called before `fetchAt` is read. */
+  findNearer(candidates: readonly Heartbeat[]): void {
+    const { replyMs } = this.#context;
+    const currentMs = this.#providerId === null ? Infinity : replyMs(this.#providerId);
+    let limitMs = NEARER_SHARE * currentMs - NEARER_SLACK_MS;
+    this.#nearerId = null;
+    for (const { from: { id } } of candidates) {
+      if (replyMs(id) >= limitMs) continue;
+      this.#nearerId = id;
+      limitMs = replyMs(id);
+    }
+  }
+
   /** Returns the messages for a request to this member. One that hasn't answered yet gets no new ones. */
   takeForward({ id }: Member): Forward | undefined {
     const hadTarget = this.#forwarder.targetId !== null;
-    const forward = this.#forwarder.take(id, id === this.#providerId && this.#context.maySend());
-    if (forward !== undefined && !hadTarget) this.#backoff.reset();
-    return forward;
+    const { isIdle } = this.#forwarder;
+    const forward = this.#forwarder.take(id, id === this.#providerId && this.#maySend);
+    if (forward === undefined || hadTarget) return forward;
+    this.#backoff.reset();
+    // Later messages wait for the reply, so a delay must cost them no more than another request would.
+    const maxWaitMs = Math.ceil(Math.min(this.#context.replyMs(id), MAX_FETCH_WAIT_MS));
+    return isIdle && !this.#context.session.canMulticast ? { ...forward, maxWaitMs } : forward;
   }
 
   /** Handles a reply, after which this log agrees with the provider's up to `index`. */
@@ -110,6 +137,9 @@ export class LearnerView {
       this.#targetFailureCount = 0;
       this.#forwarder.acknowledge(reply);
     }
+    if (id === this.#nearerId && this.#providerId !== null) {
+      DURABLE_COVERAGE_POINTS.providerChanged.hit();
+    }
     this.#providerId = id;
     this.#pollMs = this.#backoff.next();
     this.#repliedAt = index < reply.lastIndex ? -Infinity : now;
@@ -123,5 +153,9 @@ export class LearnerView {
   /** Returns the last entry that may be delivered. */
   protected findCommitted({ committedIndex = 0 }: LogReply, index: number): number {
     return Math.min(committedIndex, index);
+  }
+
+  get #maySend(): boolean {
+    return this.#nearerId === null && this.#context.maySend();
   }
 }

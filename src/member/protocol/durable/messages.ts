@@ -190,6 +190,8 @@ export interface Forward {
   readonly entries: readonly Uint8Array[];
   /** They are refused if the provider's log is longer than this, since calls may have expired. */
   readonly maxIndex?: number | undefined;
+  /** How long the provider may delay its reply until they are committed. Older members don't. */
+  readonly maxWaitMs?: number | undefined;
 }
 
 /** A request of a process that is catching up. `name` is that process's name. */

@@ -66,6 +66,11 @@ export class PaceMonitor {
     if (this.deadline === Infinity) this.deadline = now;
   }
 
+  /** See `ProbeWindow.lowestCost`. */
+  replyMs(id: number): Millis {
+    return this.#window.lowestCost(id);
+  }
+
   receive(message: Probe | ProbeReply, now: Millis): void {
     const { selfId, peers, send } = this.#context;
     const { fromId, round } = message;

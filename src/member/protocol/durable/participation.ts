@@ -87,7 +87,10 @@ export class Participation {
       pathHints,
       frames: context.openChannel(this.#channelId, members, position),
       send,
-      onAppend: (entry) => session.onAppend(entry),
+      onAppend: (entry) => {
+        session.onAppend(entry);
+        this.#forwarded!.onAppend(entry, log.lastIndex);
+      },
     });
   }
 
@@ -129,6 +132,12 @@ export class Participation {
     if (this.active === null) return reply;
     const forwardedSeq = forward && this.#forwarded!.accept(name, forward, reply.lastIndex);
     return { ...reply, forwardedSeq, compareAt: this.active.compareAt };
+  }
+
+  /** See `DelayedFetchesContext`. */
+  isCommitPending(entry: Uint8Array, view: number): boolean {
+    if (this.active?.view.number !== view) return false;
+    return this.#forwarded!.indexOf(entry) > this.#context.log.committedIndex;
   }
 
   get #hasOwnMessage(): boolean {

@@ -72,6 +72,12 @@ export class ProbeWindow {
     this.#rounds.length = 0;
   }
 
+  /** Returns the lowest cost of a process's recent replies, which load affects least; or Infinity. */
+  lowestCost(id: number): Millis {
+    const rounds = this.#rounds.slice(-WINDOW_ROUNDS);
+    return Math.min(...rounds.map(({ costs }) => costs.get(id) ?? Infinity));
+  }
+
   isLossy(id: number): boolean {
     return this.#countLosses(id) >= LOSSY_COUNT;
   }

@@ -36,4 +36,5 @@ export function* finishDurableTurn(group: DurableGroup, host: TurnHost): Generat
     }
     host.flush();
   } while (host.now() + group.replyExpectedInMs < blockUntil && host.receiveReplies());
+  group.releaseReplies(host.now());
 }

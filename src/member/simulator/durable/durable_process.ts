@@ -29,6 +29,7 @@ import { readContent } from "../../protocol/durable/log_entry.ts";
 import { MemberAddresses } from "../../protocol/durable/member_addresses.ts";
 import {
   type DurableMessage,
+  type FetchReply,
   type FetchRequest,
   isPathProbe,
   type PaxosMessage,
@@ -652,8 +653,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         (group) => group.receiveFetchReply(requestId, null, this.now),
       );
     };
-    const serve = (group: DurableGroup) => {
-      const reply = group.serve(decodeFetchRequest(decodeValue(encodedRequest)), provider.now);
+    const respond = (reply: FetchReply) => {
       world.recorder.recordServed(provider.number, reply);
       if (isBroken()) return fail();
       const encodedReply = encodeValue(reply).slice();
@@ -672,6 +672,8 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
         () => transfer(packetCount, () => connection.receivedPackets!++, () => this.act(deliver)),
       );
     };
+    const serve = (group: DurableGroup) =>
+      group.serve(decodeFetchRequest(decodeValue(encodedRequest)), respond, provider.now);
     counts.fetches++;
     if (isDropped(encodedRequest, this, provider)) return;
     const holdMs = scheduler.drawHoldTime({ from: this.name, to: to.name, type: "fetch" });

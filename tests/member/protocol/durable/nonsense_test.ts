@@ -57,7 +57,7 @@ function findBrokenInvariant(seed: number): string | undefined {
   };
   class MisinformedGroup extends DurableGroup {
     override receive = (message, now) => watch(() => super.receive(distorted(message), now));
-    override serve = (request, now) => watch(() => super.serve(distorted(request), now));
+    override serve = (request, ...rest) => watch(() => super.serve(distorted(request), ...rest));
     override receiveFetchReply = (id, reply, now) =>
       watch(() => super.receiveFetchReply(id, distorted(reply), now));
     override receiveFrame = (id, frame, now) => watch(() => super.receiveFrame(id, frame, now));
