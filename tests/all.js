@@ -224,6 +224,7 @@ import "./member/protocol/durable/backup_test.ts";
 import "./member/protocol/durable/disaster_recovery_test.ts";
 import "./member/protocol/durable/duplicates_test.ts";
 import "./member/protocol/durable/durable_group_test.ts";
+import "./member/protocol/durable/latency_test.ts";
 import "./member/protocol/durable/learner_failover_test.ts";
 import "./member/protocol/durable/learner_limits_test.ts";
 import "./member/protocol/durable/long_queues_test.ts";

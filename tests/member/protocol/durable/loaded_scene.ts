@@ -72,6 +72,24 @@ export class LoadedScene extends Scene {
     return writes;
   }
 
+  /**
+   * Runs clients that each wait for their last write, and write at these members in turn. They start
+   * `spacingMs` apart. Returns the writes in the order in which they began.
+   */
+  measureClients(names: string, clientCount: number, writeCount: number, spacingMs = 0): Write[] {
+    const writes: Write[] = [];
+    let busyCount = clientCount;
+    const next = (i: number) => {
+      if (i === writeCount) return void busyCount--;
+      const write = { latencyMs: Infinity };
+      writes.push(write);
+      this.#write(names[i % names.length], write, () => this.time.after(0.1, () => next(i + 1)));
+    };
+    for (let c = 0; c < clientCount; c++) this.time.after(c * spacingMs, () => next(0));
+    this.runUntil(() => busyCount === 0, 60_000);
+    return writes;
+  }
+
   /** Returns how many of its own writes and reads a program has completed. */
   completedAt(name: string): { writes: number; reads: number } {
     const { number, program } = this.process(name);
@@ -88,10 +106,13 @@ export class LoadedScene extends Scene {
     assert.ok(isDone(), `not within ${limitMs} ms: ${isDone}`);
   }
 
-  #write(name: string, write: Write): void {
+  #write(name: string, write: Write, onDone = () => {}): void {
     const sentAt = this.time.nowMs;
     this.process(name).program.send((message) => {
-      this.#completions.set(message, () => write.latencyMs = this.time.nowMs - sentAt);
+      this.#completions.set(message, () => {
+        write.latencyMs = this.time.nowMs - sentAt;
+        onDone();
+      });
     });
   }
 }
