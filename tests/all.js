@@ -221,6 +221,7 @@ import "./member/host/storage/power_cut_test.ts";
 import "./member/host/storage/snapshot_files_test.ts";
 import "./member/protocol/call_stamps_test.ts";
 import "./member/protocol/durable/backup_test.ts";
+import "./member/protocol/durable/delayed_fetches_test.ts";
 import "./member/protocol/durable/disaster_recovery_test.ts";
 import "./member/protocol/durable/duplicates_test.ts";
 import "./member/protocol/durable/durable_group_test.ts";

@@ -115,7 +115,7 @@ export const REQUESTS: readonly FetchRequest[] = [
     after: 1,
     afterView: 2,
     maxBytes: 3,
-    forward: { view: 2, entries: [Uint8Array.of(1, 2)], maxIndex: 25_001 },
+    forward: { view: 2, entries: [Uint8Array.of(1, 2)], maxIndex: 25_001, maxWaitMs: 114 },
   },
 ];
 

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { ActiveView } from "../../../../../src/member/protocol/durable/active_view.ts";
 import { DurableLog } from "../../../../../src/member/protocol/durable/durable_log.ts";
+import { CLOCK_SKIP } from "../../../../../src/member/protocol/durable/durable_ordering.ts";
 import {
   ballotOf,
   entriesOf,
@@ -214,4 +215,48 @@ Deno.test("log matching: a frame of an earlier view doesn't reach the order of t
   // The order rejects a frame that claims to be its own, which shows whether it got that far.
   assert.equal(b.group.receiveFrame(channelId, frame, 0), false);
   assert.equal(b.group.receiveFrame(earlier.channelId, frame, 0), true);
+});
+
+/** Returns an ordering pair in which b's clock has skipped ahead of a's, as a knows. */
+function pairAfterSkip() {
+  const pair = orderingPair();
+  pair.views[0].process.multicast(entryOf(6), 50);
+  pair.exchange();
+  return pair;
+}
+
+Deno.test("commit: a message that is ordered before anybody else has it isn't committed", () => {
+  const { logs, views: [a] } = pairAfterSkip();
+  a.process.multicast(entryOf(7), 100);
+  a.tick(100);
+  logs[0].sync();
+  a.acknowledge(100);
+  assert.deepEqual([logs.map(entriesOf), logs[0].committedIndex], [[[6, 7], [6]], 0]);
+});
+
+Deno.test("log matching: a sender that hears nothing stops ordering at the others' clocks", () => {
+  const { logs, views: [a, b], exchange } = pairAfterSkip();
+  b.process.multicast(entryOf(9), 100);
+  for (let i = 0; i < 2 * CLOCK_SKIP; i++) a.process.multicast(entryOf(7), 100);
+  for (let i = 0; i < 4; i++) a.tick(100);
+  const early = entriesOf(logs[0]);
+  assert.equal(early.length, CLOCK_SKIP + 2);
+  exchange();
+  assert.deepEqual(entriesOf(logs[0]), entriesOf(logs[1]));
+  assert.deepEqual(entriesOf(logs[1]).slice(0, early.length), early);
+  assert.equal(logs[1].lastIndex, 2 * CLOCK_SKIP + 2);
+});
+
+Deno.test("read index: a marker waits for the members, although their clocks have passed it", () => {
+  const { logs, views: [a], exchange } = pairAfterSkip();
+  let count = 0;
+  a.multicastMarker(() => count++, 100);
+  a.tick(100);
+  assert.equal(count, 0);
+  exchange();
+  assert.equal(count, 1);
+  // Later messages don't wait.
+  a.process.multicast(entryOf(7), 150);
+  a.tick(150);
+  assert.deepEqual(entriesOf(logs[0]), [6, 7]);
 });
