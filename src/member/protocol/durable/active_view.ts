@@ -73,6 +73,8 @@ export class ActiveView {
   isRunning = false;
   /** The index of the view's latest comparison of replicas; 0 for none. Never decreases. */
   compareAt = 0;
+  /** See `Membership.canMembersFetch`. */
+  canMembersFetch = false;
 
   /** The view must be on disk. */
   constructor(view: DurableView, context: ActiveViewContext) {
@@ -107,9 +109,7 @@ export class ActiveView {
       },
       {
         ...DEFAULT_GROUP_FACTORIES,
-        // No `stored` follows a marker, so only its stability shows that the members are in the view.
-        makeOrdering: (_, ordering) =>
-          new DurableOrdering(ordering, () => this.#onMarkerOrdered !== null),
+        makeOrdering: (_, ordering) => new DurableOrdering(ordering, () => this.#needsStability),
       },
     );
   }
@@ -122,6 +122,12 @@ export class ActiveView {
   /** No entry after this one is committed, since this member hasn't acknowledged any. */
   get storedIndex(): number {
     return Math.max(this.#storedIndices[this.#self]!, this.view.baseIndex);
+  }
+
+  /** The round trip to the farthest member while this one's last sync is uncommitted; else Infinity. */
+  get acksExpectedInMs(): Millis {
+    const isAwaiting = this.isRunning && this.#context.log.committedIndex < this.storedIndex;
+    return isAwaiting ? this.process.roundTripMs : Infinity;
   }
 
   /** When to call `tick` next. */
@@ -180,6 +186,14 @@ export class ActiveView {
     let committed = Infinity;
     for (const index of storedIndices) committed = Math.min(committed, index);
     return committed;
+  }
+
+  /**
+   * No `stored` follows a marker, so only its stability shows that the members are still in the view.
+   * And without stability, the logs differ after a crash, which only a fetch repairs.
+   */
+  get #needsStability(): boolean {
+    return this.#onMarkerOrdered !== null || !this.canMembersFetch;
   }
 
   #finishMarker(): void {

@@ -452,7 +452,8 @@ export class DurableGroup {
 
   /** Whether there is something to sync or to acknowledge. */
   get needsCommit(): boolean {
-    return !this.hasLeft && (this.#syncs.isDue || this.#part.active?.hasUnacknowledged === true);
+    if (this.hasLeft || this.#syncs.isAwaitingAcks) return false;
+    return this.#syncs.isDue || this.#part.active?.hasUnacknowledged === true;
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
@@ -468,6 +469,7 @@ export class DurableGroup {
       this.#paceMonitor.deadline,
       this.#reads.deadline,
       this.#fetches.deadline,
+      this.#syncs.deadline,
       this.#pollAt,
     );
   }
@@ -615,6 +617,8 @@ export class DurableGroup {
     if (now >= this.#membership.deadline) {
       this.#membership.tick(now);
       this.#lag.update();
+      const { active } = this.#part;
+      if (active !== null) active.canMembersFetch = this.#membership.canMembersFetch;
     }
     if (this.hasLeft) return;
     this.#reads.tick(now);
@@ -625,6 +629,7 @@ export class DurableGroup {
     if (this.#isLeaving && !this.hasLeft) this.#continueLeave(now);
     const hasLearners = this.#part.current?.view.learners !== undefined && this.#part.isRunning;
     this.#syncs.update(hasLearners, this.#isStoredAsLearner, now);
+    this.#syncs.awaitAcks(this.#part.active?.acksExpectedInMs ?? Infinity, now);
   }
 
   /** Syncs the turn's changes. Returns whether there were any. */

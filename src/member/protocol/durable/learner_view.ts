@@ -120,9 +120,9 @@ export class LearnerView {
     const forward = this.#forwarder.take(id, id === this.#providerId && this.#maySend);
     if (forward === undefined || hadTarget) return forward;
     this.#backoff.reset();
-    // Later messages wait for the reply, so a delay must cost them no more than another request would.
-    const maxWaitMs = Math.ceil(Math.min(this.#context.replyMs(id), MAX_FETCH_WAIT_MS));
-    return isIdle && !this.#context.session.canMulticast ? { ...forward, maxWaitMs } : forward;
+    // Further messages would have to wait for a delayed reply.
+    const mayWait = isIdle && !this.#context.session.canMulticast;
+    return mayWait ? { ...forward, maxWaitMs: MAX_FETCH_WAIT_MS } : forward;
   }
 
   /** Handles a reply, after which this log agrees with the provider's up to `index`. */

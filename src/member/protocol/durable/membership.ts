@@ -222,6 +222,14 @@ export class Membership {
     return this.#catchUp.isDownloading;
   }
 
+  /** Whether the paths between the stored view's members are known to carry any entry over TCP. */
+  get canMembersFetch(): boolean {
+    return !this.#isFetchFailing &&
+      this.#log.state.view!.members.every(({ id }) =>
+        id === this.#self.id || this.peers.find(id)?.status.pace?.isFetchFailing === false
+      );
+  }
+
   /** The processes in reach that run a view without this one. */
   get runningPeers(): Heartbeat[] {
     if (this.#context.activity() !== null) return [];

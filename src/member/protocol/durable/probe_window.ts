@@ -37,7 +37,7 @@ const LIMITS: readonly Limit[] = [
   // A stall, an outage, or a long distance.
   { factor: 2, slackMs: 20, roundCount: 5 },
   // A small but steady delay. Load and syncs add to all costs, and so shrink the ratios of distances.
-  { factor: 1.25, slackMs: 2, roundCount: 24 },
+  { factor: 1.4, slackMs: 2, roundCount: 24 },
 ];
 
 interface Round {

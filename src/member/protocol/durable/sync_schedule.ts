@@ -1,6 +1,9 @@
 /**
  * Measures a process's syncs, and spaces out those of a learner. No commit waits for a learner's
  * disk, whereas each sync blocks the learner and its program's calls.
+ *
+ * A sync blocks a member too. So if the acknowledgements for the previous one are about to arrive, the
+ * member first waits for them. Otherwise it would notice that commit only after the next sync.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -11,6 +14,9 @@ import type { DurableLog } from "./durable_log.ts";
 const DEFERRAL_FACTOR = 50;
 const MAX_DEFERRAL_MS: Millis = 60_000;
 const MAX_UNSYNCED_BYTES = 16 * 2 ** 20;
+
+/** A member waits for acknowledgements for at most this share of a sync's duration. */
+const ACK_WAIT_SHARE = 1 / 2;
 
 /** An idle view with learners syncs this often, only to keep the times comparable and current. */
 const TRIAL_INTERVAL_MS: Millis = 2000;
@@ -34,6 +40,8 @@ export class SyncSchedule {
    * estimate decides many rounds of probes.
    */
   syncMs: Millis = 0;
+  /** When a member stops waiting for acknowledgements; Infinity if it isn't waiting. */
+  deadline: Millis = Infinity;
 
   constructor(log: DurableLog) {
     this.#log = log;
@@ -41,6 +49,10 @@ export class SyncSchedule {
 
   get isDue(): boolean {
     return this.#log.needsSync && !this.#isDeferred;
+  }
+
+  get isAwaitingAcks(): boolean {
+    return this.deadline < Infinity;
   }
 
   get isDiskSlow(): boolean {
@@ -61,5 +73,12 @@ export class SyncSchedule {
     this.#isDeferred = isLearner && this.#log.unsyncedBytes < MAX_UNSYNCED_BYTES &&
       elapsedMs < Math.min(DEFERRAL_FACTOR * this.syncMs, MAX_DEFERRAL_MS);
     if (hasLearners && !this.#isDeferred && elapsedMs >= TRIAL_INTERVAL_MS) this.#log.update({});
+  }
+
+  /** Must be called in each turn, after `update`. See `ActiveView.acksExpectedInMs`. */
+  awaitAcks(expectedInMs: Millis, now: Millis): void {
+    const waitMs = ACK_WAIT_SHARE * this.syncMs;
+    const isWaiting = this.isDue && expectedInMs < waitMs && now < this.#syncedAt + waitMs;
+    this.deadline = isWaiting ? this.#syncedAt + waitMs : Infinity;
   }
 }

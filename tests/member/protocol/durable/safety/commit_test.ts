@@ -220,6 +220,7 @@ Deno.test("log matching: a frame of an earlier view doesn't reach the order of t
 /** Returns an ordering pair in which b's clock has skipped ahead of a's, as a knows. */
 function pairAfterSkip() {
   const pair = orderingPair();
+  for (const view of pair.views) view.canMembersFetch = true;
   pair.views[0].process.multicast(entryOf(6), 50);
   pair.exchange();
   return pair;
