@@ -696,7 +696,8 @@ export class Membership {
   }
 
   #learnDecision(successor: DurableSuccessor): void {
-    this.#decision ??= successor;
+    // If most disks were reverted, a decision from before that may still arrive, and nobody has its log.
+    if (this.#decision === null || this.#log.state.isUnconfirmedCopy) this.#decision = successor;
     assert(isSameSuccessor(this.#decision, successor), "one successor: a view has one decision");
   }
 

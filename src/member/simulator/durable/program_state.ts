@@ -6,7 +6,7 @@ import { CALL_PREFIX } from "../../protocol/call_stamps.ts";
 const NUMBER_BYTES = 4;
 
 /** Every Nth message is larger than a datagram, so that a view can end between its fragments. */
-const LARGE_MESSAGE_INTERVAL = 97;
+export const LARGE_MESSAGE_INTERVAL = 97;
 const LARGE_MESSAGE_BYTES = 1500;
 
 export function encodeMessage(message: MessageNumber): Uint8Array {

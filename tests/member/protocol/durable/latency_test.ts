@@ -89,3 +89,25 @@ Deno.test("a learner goes on after a failure at the nearest member, and then ret
   scene.run(12_000);
   assertTakes(scene, "c", EAST_SOUTH_MS + EAST_WEST_MS);
 });
+
+Deno.test("with several clients and slow disks, a write waits for two syncs at most", () => {
+  const syncMs = 20;
+  const scene = groupAt([0, 0, 0], { syncMaxMs: 0 });
+  for (const { disk } of scene.cluster.servers) disk.extraSyncMs = syncMs;
+  scene.measureClients("a", 1, 20);
+  const latencyMs = median(scene.measureClients("a", 8, 20, 3));
+  assert.ok(latencyMs < 2 * syncMs + SLACK_MS, `${latencyMs} ms`);
+});
+
+Deno.test("a learner that is near its provider hears of a slow commit at once", () => {
+  const scene = groupAt([0, WEST, 0]);
+  scene.server("c").disk.extraSyncMs = 200;
+  scene.measureWrites(8000);
+  assert.deepEqual(scene.process("a").group!.learnerNames, ["c"]);
+  assertTakes(scene, "c", 2 * WEST);
+});
+
+Deno.test("a member that is only a third farther than the others stays a member", () => {
+  const scene = groupAt([15, 15, 25]);
+  assertTakes(scene, "c", 80);
+});

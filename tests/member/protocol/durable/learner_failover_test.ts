@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { FetchTimer } from "../../../../src/member/protocol/durable/fetch_timer.ts";
 import { ReplicationLag } from "../../../../src/member/protocol/durable/replication_lag.ts";
 import { NO_DURABLE_FAULTS } from "../../../../src/member/simulator/durable/durable_options.ts";
+import { LARGE_MESSAGE_INTERVAL } from "../../../../src/member/simulator/durable/program_state.ts";
 import { makeSick } from "../../../../src/member/simulator/durable/sickness.ts";
 import { stepUntil } from "../../../bounded_loops.ts";
 import { LoadedScene } from "./loaded_scene.ts";
@@ -225,4 +226,20 @@ Deno.test("a group with full logs resumes after a power cut, although a learner 
   makeSick(scene, scene.server("b"), { kind: "distant", delayMs: 1 }, FOR_GOOD_MS);
   scene.run(3000);
   assert.deepEqual([learnersOf(scene), scene.counts.views], [["c"], viewCount + 1]);
+});
+
+Deno.test("behind a black hole, the survivors of a crash have no large entry to copy", () => {
+  const faults = { ...NO_DURABLE_FAULTS, delayMinMs: 5, delayMeanMs: 5, syncMaxMs: 1 };
+  for (const offsetMs of [0, 4, 8, 12, 16]) {
+    const scene = new LoadedScene(3, "", { faults });
+    for (const direction of ["to", "from"] as const) {
+      makeSick(scene, scene.server("a"), { kind: "black-hole", direction }, FOR_GOOD_MS);
+    }
+    scene.run(10_000);
+    scene.send("a", LARGE_MESSAGE_INTERVAL - 1);
+    scene.run(500);
+    scene.process("c").kill(false);
+    scene.time.after(offsetMs, () => scene.process("a").program.send());
+    scene.runUntil(() => scene.deliveredAt("b").length === LARGE_MESSAGE_INTERVAL, 3000);
+  }
 });

@@ -304,3 +304,12 @@ Deno.test("disk identity: a reverted view that has run without the witness is a 
     assert.deepEqual([b.failure === null, b.log.state.isUnconfirmedCopy], [isFork, !isFork]);
   }
 });
+
+Deno.test("one successor: a reverted disk drops a decision from before all disks were reverted", () => {
+  const b = new ScriptedMember({ state: COPY });
+  b.hear("ac");
+  b.paxos("a", { type: "decided", successor: successorOf("ac", 9) });
+  assert.equal(b.log.viewNumber, 1);
+  b.paxos("c", { type: "decided", successor: successorOf("abc", 2) });
+  assert.deepEqual([b.log.viewNumber, b.log.baseIndex, b.failure], [2, 2, null]);
+});
