@@ -145,6 +145,8 @@ export class Membership {
   readonly #uncalledNames: readonly string[];
   /** By name, the last process that was reported to use a copy. */
   readonly #reportedCopies = new Map<string, number>();
+  /** By name, the group in each contact's latest heartbeat, even if that was ignored. */
+  readonly #heardGroupIds = new Map<string, string | null>();
   /** Null while this disk isn't a voter. */
   #viewChange: RosterViewChange | null = null;
   /** The successor of the stored view, once it is known. */
@@ -294,7 +296,10 @@ export class Membership {
     const { from, toName, status } = heartbeat;
     const log = this.#log;
     if (from.id === this.#self.id || toName !== this.#self.name) return;
-    const { settingsHash, directory } = this.#options;
+    const { settingsHash, directory, contacts } = this.#options;
+    if (contacts.some(({ name }) => name === from.name)) {
+      this.#heardGroupIds.set(from.name, status.groupId);
+    }
     const conflict = findConflict(heartbeat, log.state, settingsHash) ??
       findFork(heartbeat, {
         log,
@@ -407,12 +412,13 @@ export class Membership {
 
   /**
    * Whether this disk has joined a group of which it has copied nothing, and which no member has any
-   * more. That happens if the creator loses its disk during the bootstrap.
+   * more. That happens if the creator's disk is lost or replaced during the bootstrap.
    */
   get #isGroupGone(): boolean {
     const { state: { groupId, view }, lastIndex } = this.#log;
     if (groupId === null || view !== null || lastIndex > 0) return false;
     return this.#otherContacts.every(({ name }) =>
+      (this.#heardGroupIds.get(name) ?? groupId) !== groupId ||
       this.peers.reachable.some(({ from, status }) => from.name === name && status.view === NO_VIEW)
     );
   }

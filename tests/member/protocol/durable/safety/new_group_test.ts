@@ -10,6 +10,7 @@ import {
 import { LogProvider } from "../../../../../src/member/protocol/durable/log_provider.ts";
 import { positionAt } from "../../../../../src/member/protocol/durable/roster.ts";
 import {
+  GROUP_ID,
   logOf,
   rosterOf,
   ScriptedMember,
@@ -90,4 +91,15 @@ Deno.test("log matching: the frames of two groups don't mix, even in the same vi
     return b.frames[0].channelId;
   });
   assert.notEqual(channelIds[0], channelIds[1]);
+});
+
+Deno.test("disk identity: a disk without data leaves a group that its creator no longer has", () => {
+  for (const entries of [[], [1]]) {
+    const b = new ScriptedMember({ entries, view: null as never, listed: "abc" });
+    b.hear("c", { view: -1, phase: "copying" });
+    assert.equal(b.log.state.groupId, GROUP_ID);
+    b.hear("a", { view: 0, groupId: "3".repeat(32) });
+    b.run(100);
+    assert.equal(b.log.state.groupId, entries.length > 0 ? GROUP_ID : null);
+  }
 });
