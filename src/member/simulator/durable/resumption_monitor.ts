@@ -20,6 +20,9 @@ import type { DurableWorld } from "./durable_world.ts";
 import { FailoverMonitor } from "./failover_monitor.ts";
 import { RollbackMonitor } from "./rollback_monitor.ts";
 
+/** The size of a usual simulated message in the log. */
+const ENTRY_BYTES = 25;
+
 const POLL_INTERVAL_MS: Millis = 25;
 
 /** A member keeps what another has asked for for a minute; see `LogProvider`. */
@@ -108,7 +111,7 @@ export class ResumptionMonitor {
       if (hasDelivered || !cluster.isMajority(majority)) return null;
       return `the majority ${names} delivered nothing: ${this.#describeProcesses()}`;
     };
-    this.#await(findProblem, world.options.livenessMs, (unsettled, majorityMs) => {
+    this.#await(findProblem, this.#limitMs, (unsettled, majorityMs) => {
       this.result = { ...this.result, unsettled, majorityMs };
       if (unsettled === null) this.#awaitAll();
       else this.#onEnd();
@@ -120,7 +123,7 @@ export class ResumptionMonitor {
     this.#operator.isAway = false;
     this.#probed = new Set();
     for (const server of this.#cluster.servers) this.#cluster.start(server);
-    this.#await(() => this.#findUnsettled(), world.options.livenessMs, (unsettled, settleMs) => {
+    this.#await(() => this.#findUnsettled(), this.#limitMs, (unsettled, settleMs) => {
       this.result = { ...this.result, unsettled, settleMs };
       if (unsettled !== null) return this.#onEnd();
       world.record({ event: "settled" });
@@ -158,6 +161,13 @@ export class ResumptionMonitor {
       this.result = { ...this.result, badRollback };
       this.#onEnd();
     }).start();
+  }
+
+  /** With tiny replies, copying a long log takes a round trip for every entry or two. */
+  get #limitMs(): Millis {
+    const { options: { livenessMs, fetchBytes }, messageCount, network } = this.#world;
+    const replyCount = Math.floor(messageCount / Math.ceil(fetchBytes / ENTRY_BYTES));
+    return livenessMs + replyCount * network.roundTripMs;
   }
 
   /** Polls until `findProblem` returns null or the time is up. */
