@@ -702,9 +702,12 @@ export class Membership {
   }
 
   #learnDecision(successor: DurableSuccessor): void {
-    // If most disks were reverted, a decision from before that may still arrive, and nobody has its log.
-    if (this.#decision === null || this.#log.state.isUnconfirmedCopy) this.#decision = successor;
-    assert(isSameSuccessor(this.#decision, successor), "one successor: a view has one decision");
+    // If most disks were reverted, they decide again as copies, and nobody has the first decision's log.
+    if (this.#decision === null || successor.copies !== undefined) this.#decision = successor;
+    assert(
+      this.#decision.copies !== undefined || isSameSuccessor(this.#decision, successor),
+      "one successor: a view has one decision",
+    );
   }
 
   /** Installs the next view if the log reaches the cut. Otherwise this process catches up first. */

@@ -305,11 +305,16 @@ Deno.test("disk identity: a reverted view that has run without the witness is a 
   }
 });
 
-Deno.test("one successor: a reverted disk drops a decision from before all disks were reverted", () => {
-  const b = new ScriptedMember({ state: COPY });
-  b.hear("ac");
-  b.paxos("a", { type: "decided", successor: successorOf("ac", 9) });
-  assert.equal(b.log.viewNumber, 1);
-  b.paxos("c", { type: "decided", successor: successorOf("abc", 2) });
-  assert.deepEqual([b.log.viewNumber, b.log.baseIndex, b.failure], [2, 2, null]);
+Deno.test("one successor: the decision of reverted disks replaces one from before the rollback", () => {
+  const forgotten = successorOf("ac", 9);
+  const renewed = { ...successorOf("abc", 3), copies: ["a", "c"] };
+  for (const successors of [[forgotten, renewed], [renewed, forgotten]]) {
+    const b = new ScriptedMember();
+    b.hear("ac");
+    for (const successor of successors) b.paxos("a", { type: "decided", successor });
+    assert.equal(b.log.viewNumber, 1);
+    b.hear("a", { lastIndex: 3 });
+    b.serve(logOf([1, 1, 1], viewOf(1, 0)));
+    assert.deepEqual([b.log.viewNumber, b.log.baseIndex, b.failure], [2, 3, null]);
+  }
 });
