@@ -18,6 +18,7 @@ import {
 } from "../../protocol/durable/roster.ts";
 import { memberName } from "../member_options.ts";
 import type { Cluster, Server } from "./cluster.ts";
+import type { DurableProcess } from "./durable_process.ts";
 import type { DurableWorld } from "./durable_world.ts";
 import { type SimulatedDisk, SimulatedStore } from "./simulated_disk.ts";
 
@@ -140,7 +141,7 @@ export class DurableOperator {
     }
     const { nowMs } = this.#world.time;
     const isStuck = !cluster.isMajority(cluster.servers) &&
-      cluster.runningProcesses.every(({ group }) => !group?.view);
+      cluster.runningProcesses.every(isStopped);
     this.#majorityLostAt = isStuck ? Math.min(this.#majorityLostAt, nowMs) : Infinity;
     if (nowMs - this.#majorityLostAt >= RECOVER_AFTER_MS) return this.#recover();
     this.#switchOffRemoved();
@@ -171,9 +172,7 @@ export class DurableOperator {
         const listed = process.contacts.find(({ name }) => name === server.contact.name);
         if (listed?.host === server.contact.host) return false;
         if (listed === undefined && !cluster.hasMoved(server)) return isFounder || isMovedAndEmpty;
-        // A learner may have copied a view that has already ended.
-        const isStopped = !process.group?.view || process.group.status.state === "cut-off";
-        return !cluster.hasDirectAddress(server) || isStopped;
+        return !cluster.hasDirectAddress(server) || isStopped(process);
       };
       if (!cluster.servers.some(needsUpdate)) continue;
       this.#world.note("is restarted with a new machines file", process.number);
@@ -273,4 +272,9 @@ export class DurableOperator {
 function openStore(disk: SimulatedDisk): SimulatedStore {
   disk.isFull = false;
   return new SimulatedStore(disk, { onSyncStart() {}, onSynced() {}, onSnapshotStep() {} });
+}
+
+/** A learner may have copied a view that has already ended. */
+function isStopped({ group }: DurableProcess): boolean {
+  return !group?.view || group.status.state === "cut-off";
 }
