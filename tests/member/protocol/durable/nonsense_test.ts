@@ -57,7 +57,8 @@ function findBrokenInvariant(seed: number): string | undefined {
   };
   class MisinformedGroup extends DurableGroup {
     override receive = (message, now) => watch(() => super.receive(distorted(message), now));
-    override serve = (request, ...rest) => watch(() => super.serve(distorted(request), ...rest));
+    override serve = (request, respond, now) =>
+      watch(() => super.serve(distorted(request), respond, now));
     override receiveFetchReply = (id, reply, now) =>
       watch(() => super.receiveFetchReply(id, distorted(reply), now));
     override receiveFrame = (id, frame, now) => watch(() => super.receiveFrame(id, frame, now));
