@@ -12,6 +12,12 @@ import persistent from "../../docs/wire/persistent.md" with { type: "text" };
 import programs from "../../docs/wire/programs.md" with { type: "text" };
 import tokenRing from "../../docs/wire/token-ring.md" with { type: "text" };
 import views from "../../docs/wire/views.md" with { type: "text" };
+import closedGroupVectors from "./vectors/closed-groups.txt" with { type: "text" };
+import gossipVectors from "./vectors/gossip.txt" with { type: "text" };
+import multicastVectors from "./vectors/multicast.txt" with { type: "text" };
+import persistentVectors from "./vectors/persistent.txt" with { type: "text" };
+import tokenRingVectors from "./vectors/token-ring.txt" with { type: "text" };
+import viewVectors from "./vectors/views.txt" with { type: "text" };
 
 /** All pages, one after the other. */
 export const PAGES: string = [
@@ -28,10 +34,28 @@ export const PAGES: string = [
   views,
 ].join("\n");
 
-/** The examples by name: the fenced block behind each `<!-- example: NAME -->`. */
+/** The files of test vectors that the pages link to, one after the other. */
+const VECTORS = [
+  closedGroupVectors,
+  gossipVectors,
+  multicastVectors,
+  persistentVectors,
+  tokenRingVectors,
+  viewVectors,
+].join("\n");
+
+/** The name and text of each block behind `<!-- example: NAME -->`, and of each vector. */
+const NAMED_BLOCKS = [
+  ...PAGES.matchAll(/<!-- example: (\w+) -->\n\n```\n([^`]*)```\n/g),
+  ...VECTORS.matchAll(/^\[(\w+)\]\n((?:(?!\[).*\n)*)/gm),
+];
+
+/** How many examples the pages and the vectors begin, whether well-formed or not. */
+export const EXAMPLE_COUNT = `${PAGES}\n${VECTORS}`.match(/<!-- example|^\[\w+\]$/gm)!.length;
+
+/** The examples and test vectors by name. */
 export const examples: ReadonlyMap<string, string> = new Map(
-  [...PAGES.matchAll(/<!-- example: (\w+) -->\n\n```\n([^`]*)```\n/g)]
-    .map(([, name, block]) => [name!, block!]),
+  NAMED_BLOCKS.map(([, name, block]) => [name!, block!]),
 );
 
 /** The bytes of an example in hexadecimal; `#` begins a comment. */

@@ -48,7 +48,7 @@ import { GOSSIP_EXAMPLES } from "./gossip_examples.ts";
 import { numbersBeside } from "./page.ts";
 import { PERSISTENT_FRAMES } from "./persistent_examples.ts";
 import { PROGRAM_EXAMPLES } from "./program_examples.ts";
-import { exampleBytes, exampleLine, examples, limit, PAGES } from "./wire_md.ts";
+import { EXAMPLE_COUNT, exampleBytes, exampleLine, examples, limit, PAGES } from "./wire_md.ts";
 import { RING_EXAMPLES } from "./ring_examples.ts";
 import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
 import { VIEW_MESSAGES } from "./view_examples.ts";
@@ -153,7 +153,7 @@ Deno.test("docs/wire: no example goes unchecked", () => {
     ...["text", "payload"],
   ];
   assert.deepEqual([...examples.keys()].sort(), checked.sort());
-  assert.equal(PAGES.match(/<!-- example/g)!.length, checked.length);
+  assert.equal(EXAMPLE_COUNT, checked.length);
 });
 
 Deno.test("docs/wire: the limits are those of the program", () => {
