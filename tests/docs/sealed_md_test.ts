@@ -4,7 +4,11 @@ import { DatagramCipher } from "../../src/codec/encryption/datagram_seal.ts";
 import { SEALED_PROLOGUE } from "../../src/codec/encryption/envelope.ts";
 import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
 import { RecordCipher } from "../../src/codec/encryption/record_seal.ts";
-import { deriveConnectionKey, formatSecret } from "../../src/codec/encryption/secret.ts";
+import {
+  deriveConnectionKey,
+  formatSecret,
+  stretchPassphrase,
+} from "../../src/codec/encryption/secret.ts";
 import { NaiveSeal } from "./naive_seal.ts";
 import { exampleBytes } from "./wire_md.ts";
 import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
@@ -14,6 +18,11 @@ const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i);
 const SESSIONS = { a: 0xa1, b: 0xb2 } as const;
 
 type Name = keyof typeof SESSIONS;
+
+Deno.test("docs/wire/closed-groups.md: the passphrase gives the secret that the page shows", () => {
+  const [, passphrase, secret] = /`([^`]+)`\s+gives\s+`(mpcomm-secret-[^`]+)`/.exec(page)!;
+  assert.equal(formatSecret(stretchPassphrase(passphrase!)), secret);
+});
 
 Deno.test("docs/wire/closed-groups.md: the sealed connection begins as mpcomm's do", () => {
   assert.ok(page.includes(formatSecret(SECRET)));
