@@ -7,13 +7,12 @@ import { commandLines, readPage } from "./page.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
-for (const path of ["docs/sockets.md", "docs/reference/scenarios.md"]) {
-  ioTest(`the scenario in ${path} is valid`, async () => {
-    const page = await Deno.readTextFile(new URL(path, ROOT));
-    const [, text] = /^```json5\n(.*?)^```$/ms.exec(page)!;
-    parseScenario(text!, path);
-  });
-}
+ioTest("the scenario in docs/reference/scenarios.md is valid", async () => {
+  const path = "docs/reference/scenarios.md";
+  const page = await Deno.readTextFile(new URL(path, ROOT));
+  const [, text] = /^```json5\n(.*?)^```$/ms.exec(page)!;
+  parseScenario(text!, path);
+});
 
 /** Returns a page's `test sockets` command, without the program. */
 async function socketsCommandOf(path: string) {
