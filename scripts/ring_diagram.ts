@@ -11,10 +11,10 @@
 
 import {
   RING_COMMAND_TABLE,
-  RING_COMMANDS,
   RING_EVENT_TABLE,
   RING_STATES,
 } from "../src/token_ring/cli/tokenring_states.ts";
+import { RING_COMMANDS } from "../src/token_ring/wire/ring_control_messages.ts";
 
 /** The page with the picture. */
 export const RING_PAGE = new URL("../docs/tokenring.md", import.meta.url);

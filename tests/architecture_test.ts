@@ -91,7 +91,8 @@ const ALLOWED: [path: string, code: string][] = [
     `export type { A } from "../protocol/a.ts"; type B = import("../protocol/b.ts").B;`,
   ],
   ["src/multicast/wire/a.ts", `import { FrameKind } from "../protocol/frame.ts";`],
-  ["src/gossip/cli/a.ts", `import { MAX_RUMOR_BYTES } from "../protocol/messages.ts";`],
+  ["src/chat/cli/a.ts", `import "../protocol/a.ts"; import "../wire/a.ts";`],
+  ["src/chat/cli/a.ts", `import { a } from "../history/a.ts";`],
   ["src/report/a.ts", `import { formatAddress } from "../base/address.ts";`],
   ["src/chat/history/a.ts", `import { assert } from "../../base/assert.ts";`],
   ["src/chat/history/a.ts", `import { Random } from "../../base/random.ts";`],
@@ -116,9 +117,7 @@ for (const [path, code] of ALLOWED) {
 /** Forbidden imports: first between layers, then between folders. */
 const FORBIDDEN: [path: string, code: string][] = [
   ["src/chat/protocol/a.ts", `import { formatTable } from "../../text/table.ts";`],
-  ["src/chat/cli/a.ts", `import { a } from "../wire/a.ts";`],
-  ["src/chat/cli/a.ts", `import { a } from "../protocol/a.ts";`],
-  ["src/chat/cli/a.ts", `import { a } from "../history/a.ts";`],
+  ["src/member/cli/a.ts", `import { a } from "../client/a.ts";`],
   ["src/chat/cli/a.ts", `import { a } from "../../../scripts/a.ts";`],
   ["src/chat/cli/a.ts", `const name = "../host/a.ts"; await import(name);`],
   ["src/chat/host/a.ts", `import type { A } from "../cli/a.ts";`],

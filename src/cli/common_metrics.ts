@@ -1,6 +1,6 @@
 /** Metrics shared by several commands. */
 
-import type { Refusal, Refusals } from "../net/authenticator.ts";
+import type { Refusal, Refusals } from "../codec/refusals.ts";
 import { counter, labeled, type Metrics } from "../os/metrics.ts";
 import { REFUSAL_LABELS } from "./warnings.ts";
 

@@ -1,7 +1,8 @@
 /** The options of UDP sockets: how they are given and passed to child processes, and their status. */
 
 import { object } from "@optique/core/constructs";
-import type { SocketOptions, UdpPreference, UdpStatus } from "../net/udp/udp_driver.ts";
+import type { UdpStatus } from "../codec/udp_status.ts";
+import type { SocketOptions, UdpPreference } from "../net/udp/udp_driver.ts";
 import { inputError } from "./exit_codes.ts";
 import { maybe } from "./options.ts";
 import { escapeControls } from "./quote.ts";

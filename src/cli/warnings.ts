@@ -9,7 +9,8 @@ import {
   wildcardHostFor,
 } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
-import type { Authenticator, Refusal, Refusals } from "../net/authenticator.ts";
+import type { Refusal, Refusals } from "../codec/refusals.ts";
+import type { Authenticator } from "../net/authenticator.ts";
 import { type AddressSettings, advertisedAddress } from "../net/bind.ts";
 import {
   externalHosts,

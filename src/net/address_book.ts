@@ -1,11 +1,9 @@
 /** Runs an {@linkcode AddressCache} on a real socket and the system's resolver. */
 
-import { AddressCache, type Destination } from "../base/address_cache.ts";
+import { AddressCache } from "../base/address_cache.ts";
 import type { DatagramSocket } from "./datagram_socket.ts";
 import { isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-
-export type { Destination };
 
 /** The resolver and the clock, which tests replace. */
 export interface AddressBookSystem {

@@ -7,8 +7,6 @@
 import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import type { Refusal, Refusals } from "../codec/refusals.ts";
 
-export type { Refusal, Refusals };
-
 /**
  * The refusals that suggest a misconfigured peer: it has no secret (`open`), has a different secret
  * (`foreign`), or has a secret while this process has none (`sealed`). Other refusals are accidents

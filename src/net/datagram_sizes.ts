@@ -2,8 +2,6 @@
 
 import { SAFE_DATAGRAM_BYTES } from "../codec/tuples.ts";
 
-export { SAFE_DATAGRAM_BYTES };
-
 /**
  * The sizes to try over loopback, largest first. macOS rejects more than 9216 bytes
  * (`net.inet.udp.maxdgram`). Beyond 16,000 bytes, larger datagrams save hardly any system calls.

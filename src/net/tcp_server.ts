@@ -3,8 +3,9 @@
  */
 
 import { type Address, unmapHost } from "../base/address.ts";
+import type { Refusal } from "../codec/refusals.ts";
 import { pause } from "../os/pause.ts";
-import { Authenticator, type GroupCipher, type Refusal, remoteReason } from "./authenticator.ts";
+import { Authenticator, type GroupCipher, remoteReason } from "./authenticator.ts";
 import { bindTcp } from "./bind.ts";
 import { stallPortCheck } from "./port_check.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";

@@ -13,8 +13,6 @@ import type { ProcessIdentity } from "../codec/process_identity.ts";
 import { libc } from "./libc.ts";
 import { bootTime, creationTimeMs } from "./windows_processes.ts";
 
-export type { ProcessIdentity };
-
 /** The index of `starttime` among the fields after the name: see proc_pid_stat(5). */
 const START_TIME_FIELD = 19;
 

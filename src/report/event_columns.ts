@@ -1,7 +1,5 @@
 /** The events of a whole run in a single list, stored as columns. */
 
-export { DELIVER, MULTICAST, RECEIVE } from "../history/journal.ts";
-
 /**
  * The events of all processes in a linear order: each event comes after everything that could have
  * caused it, and the events of each process keep their original order. All columns have the same

@@ -3,10 +3,9 @@
 import { DueQueue } from "../base/due_queue.ts";
 import type { ProcessId } from "../base/process.ts";
 import { sumBy } from "../base/sum.ts";
-import type { JournalColumns } from "../history/journal.ts";
+import { type JournalColumns, MULTICAST } from "../history/journal.ts";
 import { MessageNumbering } from "../history/message_numbering.ts";
 import type { Run } from "../history/run.ts";
-import { MULTICAST } from "./event_columns.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";
 
 /** A cursor into one of the journals being merged. */

@@ -1,13 +1,7 @@
 /** The live page's model of a run in progress. */
 
-import { Journal } from "../history/journal.ts";
-import {
-  DELIVER,
-  type DeliveredRounds,
-  type EventColumns,
-  MULTICAST,
-  RECEIVE,
-} from "./event_columns.ts";
+import { DELIVER, Journal, MULTICAST, RECEIVE } from "../history/journal.ts";
+import type { DeliveredRounds, EventColumns } from "./event_columns.ts";
 import { LinearOrder } from "./linear_order.ts";
 import type {
   LiveEvents,

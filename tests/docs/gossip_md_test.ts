@@ -4,12 +4,12 @@ import operatorsPage from "../../docs/networks.md" with { type: "text" };
 import jsonPage from "../../docs/reference/json.md" with { type: "text" };
 import { GOSSIP_COMMANDS } from "../../src/gossip/cli/gossip_session.ts";
 import { summarize } from "../../src/gossip/cli/gossip_summary.ts";
-import { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../../src/gossip/host/gossip_host.ts";
 import { DEFAULT_MEMBERSHIP } from "../../src/gossip/protocol/gossip_options.ts";
 import {
   DEFAULT_KEEP_BYTES,
   DEFAULT_KEEP_RUMORS,
 } from "../../src/gossip/protocol/gossip_options.ts";
+import { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../../src/gossip/protocol/messages.ts";
 import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
 import { MAX_KEPT_RUNS } from "../../src/gossip/protocol/rumor_store.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";

@@ -1,7 +1,7 @@
 /** What the examples of the token ring in docs/wire/token-ring.md say they are. */
 
-import type { RingMachine } from "../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage, RingView } from "../../src/token_ring/protocol/messages.ts";
+import type { RingMachine } from "../../src/token_ring/wire/list_datagrams.ts";
 import type { RingReply, RingRequest } from "../../src/token_ring/wire/ring_control_messages.ts";
 
 /** The machines file of the examples. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { loopbackDatagramBytes, SAFE_DATAGRAM_BYTES } from "../../src/net/datagram_sizes.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../src/codec/tuples.ts";
+import { loopbackDatagramBytes } from "../../src/net/datagram_sizes.ts";
 import { ioTest } from "../permissions.ts";
 
 ioTest("loopback accepts datagrams of the probed size", async () => {

@@ -1,11 +1,6 @@
 import assert from "node:assert/strict";
-import { processIdentity } from "../../src/codec/process_identity.ts";
-import {
-  hasExited,
-  ownIdentity,
-  type ProcessIdentity,
-  processState,
-} from "../../src/os/process_identity.ts";
+import { type ProcessIdentity, processIdentity } from "../../src/codec/process_identity.ts";
+import { hasExited, ownIdentity, processState } from "../../src/os/process_identity.ts";
 import { ioTest } from "../permissions.ts";
 import { has, testWith } from "../requirements.ts";
 import { poll } from "../waiter.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DELIVER, MULTICAST, RECEIVE } from "../../src/report/event_columns.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../src/history/journal.ts";
 import type { LiveEvents, LiveRunStart } from "../../src/report/live_message.ts";
 import { LiveRun } from "../../src/report/live_run.ts";
 

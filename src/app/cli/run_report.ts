@@ -9,6 +9,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { buildReportFromLogs } from "../../compare/cli/logged_report.ts";
+import { SHIVIZ_HEADER } from "../../history/log_format.ts";
 import { checkNotInputLog } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
@@ -18,8 +19,9 @@ import {
   reportSkipped,
   reportUncheckable,
 } from "../../multicast/cli/run_verdicts.ts";
-import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
-import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
+import type { LoggedRun } from "../../multicast/history/log_folder.ts";
+import { readRuns } from "../../multicast/host/log_directory.ts";
+import { exportShiviz } from "../../multicast/report/shiviz.ts";
 import { describeFileError, overwriteWithRollback, resolvePath } from "../../os/files.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";

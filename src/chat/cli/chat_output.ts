@@ -6,7 +6,10 @@ import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { formatRate } from "../../cli/values/quantities.ts";
-import type { FormerMember, MemberStatus } from "../../multicast/host/named_group_host.ts";
+import type {
+  FormerMember,
+  MemberStatus,
+} from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { ChatEvent } from "../host/chat_host.ts";
 
 /** The width of `HH:MM:SS `. */

@@ -21,7 +21,8 @@ import {
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import { createTracePrinter } from "../../multicast/cli/trace_option.ts";
-import type { GroupSource, TraceListener } from "../../multicast/host/named_group_host.ts";
+import type { GroupSource } from "../../multicast/host/named_group_host.ts";
+import type { TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { type ChatEvent, ChatHost } from "../host/chat_host.ts";

@@ -10,7 +10,8 @@ import {
   type CheckedLog,
   isUnusable,
 } from "../../multicast/cli/run_verdicts.ts";
-import { readTrace, type RunNotes, TRACE_FILE } from "../../multicast/host/log_directory.ts";
+import type { RunNotes } from "../../multicast/history/run_notes.ts";
+import { readTrace, TRACE_FILE } from "../../multicast/host/log_directory.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import type { MulticastRunReport, Provenance, ReportData } from "../../report/report_data.ts";

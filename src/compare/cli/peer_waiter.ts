@@ -9,9 +9,9 @@ import {
   fetchMemberList,
   listMembers,
   ManagerUnavailableError,
-  type Member,
   type MemberList,
 } from "../../manager/host/manager_client.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
 import { DEFAULT_WAIT_MS } from "../host/run_deadline.ts";

@@ -18,7 +18,8 @@ import { sharesConsoleWithLab, waitForEndOfLabInput } from "../../cli/terminal/s
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
-import { listMembers, type Member } from "../../manager/host/manager_client.ts";
+import { listMembers } from "../../manager/host/manager_client.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
 import { checkDigests } from "../../multicast/checkers/check_digests.ts";
 import { checkRun, firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
 import {

@@ -18,7 +18,8 @@ import {
   reportUncheckable,
 } from "../../multicast/cli/run_verdicts.ts";
 import type { RunResult } from "../../multicast/cli/summarize_run.ts";
-import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
+import type { LoggedRun } from "../../multicast/history/log_folder.ts";
+import { readRuns } from "../../multicast/host/log_directory.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
 import type { CompareLogsOptions } from "./compare_options.ts";

@@ -5,16 +5,14 @@ import type { Order } from "../../base/process.ts";
 import { isRelayed, sendFolderToLab } from "../../cli/lab_relay.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import type { Journal } from "../../history/journal.ts";
+import type { NetworkTrace } from "../../history/network_trace.ts";
+import type { RunInfo } from "../../history/run.ts";
 import { buildMulticastReport, buildRunReport } from "../../multicast/cli/multicast_report.ts";
 import type { RunResult } from "../../multicast/cli/summarize_run.ts";
-import { RUN_METADATA_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
-import {
-  type Journal,
-  type NetworkTrace,
-  roundFolder,
-  type RunInfo,
-  writeRun,
-} from "../../multicast/host/run_folder.ts";
+import type { RunNotes } from "../../multicast/history/run_notes.ts";
+import { RUN_METADATA_FILE } from "../../multicast/host/log_directory.ts";
+import { roundFolder, writeRun } from "../../multicast/host/run_folder.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
 import { makeTemporaryFolder } from "../../os/files.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";

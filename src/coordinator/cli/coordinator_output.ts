@@ -1,6 +1,11 @@
 /** The coordinator's output, as text and as JSON events. */
 
 import { formatAddress } from "../../base/address.ts";
+import type { Loss } from "../../persistent/protocol/store_history.ts";
+import type {
+  Acknowledgement,
+  CoordinatorStatus,
+} from "../../persistent/wire/persistent_messages.ts";
 import { formatTable } from "../../text/table.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -8,12 +13,7 @@ import { formatSeconds } from "../../cli/values/numbers.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
-import type {
-  Acknowledgement,
-  CoordinatorEvent,
-  CoordinatorStatus,
-  Loss,
-} from "../host/coordinator_events.ts";
+import type { CoordinatorEvent } from "../host/coordinator_events.ts";
 
 /** The JSON value and the text for each membership change. */
 const MEMBERSHIP_CHANGES = {

@@ -6,7 +6,7 @@ import { createAuthenticator, type SecretOptions } from "../../cli/secret_option
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { TransientError } from "../../os/transient_error.ts";
 import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
-import type { CoordinatorStatus } from "../host/coordinator_events.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 import { FileSource } from "../host/copy/file_source.ts";
 import { DamagedSourceError, type StoreHead, type StoreSource } from "../host/copy/store_copy.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";

@@ -14,7 +14,8 @@ import { type AddressSettings, advertisedAddress } from "../../net/bind.ts";
 import { externalHosts } from "../../net/own_addresses.ts";
 import { pause } from "../../os/pause.ts";
 import type { CoordinatorConfig } from "../../persistent/cli/persistent_config.ts";
-import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_events.ts";
+import type { Acknowledgement } from "../../persistent/wire/persistent_messages.ts";
+import type { CoordinatorEvent } from "../host/coordinator_events.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import {
   detectDurability,

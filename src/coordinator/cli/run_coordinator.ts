@@ -30,10 +30,9 @@ import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
 import { DURABILITY_LEVELS } from "../../persistent/protocol/messages.ts";
 import type {
   Acknowledgement,
-  CoordinatorEvent,
   CoordinatorStatus,
-  RunningCoordinator,
-} from "../host/coordinator_events.ts";
+} from "../../persistent/wire/persistent_messages.ts";
+import type { CoordinatorEvent, RunningCoordinator } from "../host/coordinator_events.ts";
 import { CoordinatorHost } from "../host/coordinator_host.ts";
 import { SqliteMessageLog } from "../host/sqlite/sqlite_message_log.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";

@@ -6,11 +6,8 @@ import type { OutputOptions } from "../../cli/options.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import {
-  CoordinatorClient,
-  type Coordinators,
-  newRequestId,
-} from "../../persistent/host/coordinator_client.ts";
+import { CoordinatorClient, newRequestId } from "../../persistent/host/coordinator_client.ts";
+import type { Coordinators } from "../../persistent/protocol/failover.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { reportStatus } from "./coordinator_output.ts";
 import { watchStatus } from "./watch_status.ts";

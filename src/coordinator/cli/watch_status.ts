@@ -7,7 +7,7 @@ import { captureOutput, LivePanel } from "../../cli/terminal/live_panel.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
 import { pause } from "../../os/pause.ts";
-import type { CoordinatorStatus } from "../host/coordinator_events.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 import { reportStatus } from "./coordinator_output.ts";
 
 interface StatusView extends Disposable {

@@ -23,7 +23,8 @@ import {
   startsSession,
 } from "../../persistent/protocol/messages.ts";
 import type { HistoryLog, LogPosition, Timeline } from "../../persistent/protocol/store_history.ts";
-import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_events.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
+import type { CoordinatorEvent } from "./coordinator_events.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
 import { peekReceive, RequestConnections, type RequestHandler } from "./request_connections.ts";
 

@@ -10,8 +10,6 @@ import type {
   CoordinatorStatus,
 } from "../../persistent/wire/persistent_messages.ts";
 
-export type { Acknowledgement, CoordinatorStatus, Loss };
-
 export type CoordinatorEvent =
   /** A request has succeeded. */
   | { readonly type: Exclude<Request["type"], "msend" | "move">; readonly id: MemberId }

@@ -7,12 +7,14 @@ import type { TcpServer } from "../../net/tcp_server.ts";
 import { Coordinator } from "../../persistent/protocol/coordinator.ts";
 import { lossAtStart } from "../../persistent/protocol/progress_marker.ts";
 import { type Loss, recordRestore } from "../../persistent/protocol/store_history.ts";
-import { ActiveCoordinator, PUSH_OPTIONS } from "./active_coordinator.ts";
 import type {
   Acknowledgement,
+  CoordinatorStatus,
+} from "../../persistent/wire/persistent_messages.ts";
+import { ActiveCoordinator, PUSH_OPTIONS } from "./active_coordinator.ts";
+import type {
   CoordinatorEvent,
   CoordinatorStats,
-  CoordinatorStatus,
   RunningCoordinator,
 } from "./coordinator_events.ts";
 import { bootIdOrRandom, MachineClock } from "./machine_clock.ts";

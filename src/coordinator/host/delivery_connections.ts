@@ -5,10 +5,11 @@
  */
 
 import type { Address } from "../../base/address.ts";
+import type { ProcessIdentity } from "../../codec/process_identity.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { hasExited, type ProcessIdentity } from "../../os/process_identity.ts";
+import { hasExited } from "../../os/process_identity.ts";
 import {
   type LinkCloseReason,
   MAX_MEMBERS,

@@ -12,7 +12,7 @@ import type { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
 import { isIP } from "../../net/resolve.ts";
-import { MAX_MEMBERS } from "../host/gossip_host.ts";
+import { MAX_MEMBERS } from "../protocol/messages.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
 
 /** A machines file, and the name of the local node in that file. */

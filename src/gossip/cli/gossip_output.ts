@@ -11,13 +11,8 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import { ipNote } from "../../net/named_hosts.ts";
-import {
-  type DeliveredRumor,
-  formatRumorId,
-  type GossipEvent,
-  type GossipNodeReport,
-  type MemberRecord,
-} from "../host/gossip_host.ts";
+import { formatRumorId, type GossipEvent, type GossipNodeReport } from "../host/gossip_host.ts";
+import type { DeliveredRumor, MemberRecord } from "../protocol/messages.ts";
 import { describeSummary, summarize } from "./gossip_summary.ts";
 
 /** On a terminal, a rumor's text is truncated to this number of UTF-16 units. */

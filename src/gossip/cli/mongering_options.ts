@@ -3,7 +3,7 @@
 import { UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, renamed, toggle } from "../../cli/options.ts";
 import { createParser } from "../../simulation/cli/knobs.ts";
-import type { MongeringOptions } from "../simulator/epidemic.ts";
+import type { MongeringOptions } from "../protocol/gossip_options.ts";
 import { GOSSIP_NETWORK_KNOBS } from "../simulator/gossip_simulation_options.ts";
 
 export { MAX_K } from "../simulator/gossip_simulation_options.ts";

@@ -3,8 +3,9 @@
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import type { Refusals } from "../../codec/refusals.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
-import type { Authenticator, Refusals } from "../../net/authenticator.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
@@ -32,9 +33,6 @@ import type {
 } from "../protocol/messages.ts";
 import { AddressChecker } from "./address_checker.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
-
-export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
-export type { DeliveredRumor, MemberRecord, Rumor } from "../protocol/messages.ts";
 
 /** A leaving node stops waiting if no further rumor is confirmed within this time. */
 const LEAVE_TIMEOUT_MS: Millis = 10_000;

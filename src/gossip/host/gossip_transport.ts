@@ -5,9 +5,9 @@
 
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import { DatagramSocket } from "../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";

@@ -11,7 +11,8 @@
  * standard deviation of 21 cycles.
  */
 
-import type { EpidemicResult, MongeringOptions } from "./epidemic.ts";
+import type { MongeringOptions } from "../protocol/gossip_options.ts";
+import type { EpidemicResult } from "./epidemic.ts";
 import type { EpidemicStatistics } from "./epidemic_trials.ts";
 
 export const PAPER_MEASURES = ["residue", "traffic", "tLast"] as const;

@@ -23,9 +23,6 @@ import type { Random } from "../../base/random.ts";
 import type { MongeringOptions } from "../protocol/gossip_options.ts";
 import { RumorMongering } from "../protocol/rumor_mongering.ts";
 
-export { GOSSIP_MODES } from "../protocol/gossip_options.ts";
-export type { MongeringOptions };
-
 export interface EpidemicOptions extends MongeringOptions {
   /** The number of nodes, from 2 to 2^20. */
   readonly nodes: number;

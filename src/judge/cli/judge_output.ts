@@ -8,7 +8,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeOperation, formatInterval, formatValue } from "../checkers/describe_operation.ts";
 import type { Judgement } from "../checkers/judgement.ts";
 import { type Explanation, formatExplanation } from "../checkers/smallest_conflict.ts";
-import type { History } from "../host/history_files.ts";
+import type { History } from "../history/history.ts";
 
 export interface JudgedHistory {
   readonly history: History;

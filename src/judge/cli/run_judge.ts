@@ -16,7 +16,8 @@ import { reportUnreadable } from "../../multicast/cli/run_verdicts.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { findUnusedSetting, judgeHistory, type JudgeSettings } from "../checkers/judgement.ts";
 import { getModel } from "../checkers/models.ts";
-import { type History, readHistories, type UnreadableHistory } from "../host/history_files.ts";
+import type { History } from "../history/history.ts";
+import { readHistories, type UnreadableHistory } from "../host/history_files.ts";
 import {
   describeHistory,
   formatVerdict,

@@ -12,8 +12,6 @@ import {
   MIN_RECORD_BYTES,
 } from "../history/size_limit.ts";
 
-export type { History };
-
 /** The file in a folder that Jepsen, Maelstrom or `mpcomm test --out` wrote. */
 const HISTORY_IN_FOLDER = "history.edn";
 const CHUNK_BYTES = 2 ** 16;

@@ -6,7 +6,7 @@
  * label needs room. Two bars overlap horizontally exactly if their operations are concurrent.
  */
 
-import type { Timeline, TimelineOperation } from "./history_report.ts";
+import type { Timeline, TimelineOperation } from "../history/timeline.ts";
 
 /** Returns the width of a text in pixels. */
 export type MeasureText = (text: string) => number;

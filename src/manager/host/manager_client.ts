@@ -41,8 +41,6 @@ import {
   withReachableAddresses,
 } from "./advertised_address.ts";
 
-export type { Member, RegistrationState };
-
 export interface RequestOptions {
   /** Authenticates and encrypts the connection, if the group has a secret. */
   readonly authenticator?: Authenticator | undefined;

@@ -11,6 +11,7 @@ import { reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { checkDurable } from "../checkers/check_durable.ts";
 import { buildDurableTimeline } from "../checkers/durable_timeline.ts";
 import { checkInvariants } from "../checkers/invariants/check_invariants.ts";
+import { DURABLE_COVERAGE_POINTS } from "../protocol/durable/coverage.ts";
 import { DURABLE_BUGS } from "../simulator/durable/durable_bugs.ts";
 import {
   type DurableCounts,
@@ -19,7 +20,6 @@ import {
 } from "../simulator/durable/durable_options.ts";
 import {
   DURABLE_COSTS,
-  DURABLE_COVERAGE_POINTS,
   DurableSimulation,
   type DurableSimulationResult,
 } from "../simulator/durable/durable_simulation.ts";

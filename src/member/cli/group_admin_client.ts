@@ -9,13 +9,11 @@ import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { fetchMemberList, forgetMember } from "../../manager/host/manager_client.ts";
-import {
-  type MemberRequest,
-  type MemberResult,
-  sendMemberRequest,
-} from "../../multicast/host/member_client.ts";
+import { type MemberResult, sendMemberRequest } from "../../multicast/host/member_client.ts";
+import type { MemberRequest } from "../../multicast/wire/member_requests.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { GroupSurvey, type SurveyOptions, type SurveyTarget } from "../host/group_survey.ts";
+import { GroupSurvey, type SurveyOptions } from "../host/group_survey.ts";
+import type { SurveyTarget } from "../protocol/survey.ts";
 import type { GroupOptions } from "./operator_options.ts";
 
 type AdminClientOptions = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };

@@ -5,7 +5,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { GroupSource } from "../../multicast/host/member_address.ts";
 import { DataDirectory } from "../host/storage/data_directory.ts";
 import { claimDirectory } from "../host/storage/offline_directory.ts";
-import { MAX_ROSTER_SIZE } from "../host/durable/durable_host.ts";
+import { MAX_ROSTER_SIZE } from "../protocol/durable/roster.ts";
 
 export interface MemberData extends AsyncDisposable {
   readonly directory: DataDirectory;

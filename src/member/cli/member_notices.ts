@@ -6,7 +6,8 @@
 import { nameList } from "../../cli/quote.ts";
 import { reportReadiness } from "../../cli/service.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { MemberPhase, ProgramEvent, StateOrigin } from "../host/program_member.ts";
+import type { ProgramEvent } from "../host/program_member.ts";
+import type { MemberPhase, StateOrigin } from "../protocol/program_readiness.ts";
 import { describeDivergence, DIVERGENCE_CAUSES } from "./replica_status.ts";
 
 const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {

@@ -1,7 +1,8 @@
 /** Describes the comparison of a durable group's replicas to an operator. */
 
 import { nameList } from "../../cli/quote.ts";
-import type { GroupSurvey, StatusReply } from "../host/group_survey.ts";
+import type { StatusReply } from "../../multicast/wire/member_requests.ts";
+import type { GroupSurvey } from "../host/group_survey.ts";
 
 type Replica = NonNullable<StatusReply["replicas"]>[number];
 

@@ -21,9 +21,10 @@ import {
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { waitAtMost } from "../../os/pause.ts";
-import { type BootstrapPolicy, ProgramMember } from "../host/program_member.ts";
+import { ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";
+import type { BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
 import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
 import { MemberNotices, type StateKind } from "./member_notices.ts";
 

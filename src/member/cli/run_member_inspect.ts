@@ -11,9 +11,9 @@ import {
   inspectDirectory,
   type Inspection,
   type StoredMember,
-  UNFINISHED_RESTORE_DAMAGE,
 } from "../host/storage/offline_directory.ts";
 import { readStoredMessage, type StoredMessage } from "../host/storage/stored_message.ts";
+import { UNFINISHED_RESTORE_DAMAGE } from "../protocol/durable/disaster_recovery.ts";
 
 export type MemberInspectOptions = OutputOptions & {
   readonly directory: string | undefined;

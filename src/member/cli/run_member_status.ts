@@ -2,6 +2,11 @@
 
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type {
+  ReportedRosterEntry,
+  ReportedView,
+  StatusReply,
+} from "../../multicast/wire/member_requests.ts";
 import { shellQuote } from "../../os/shell_quote.ts";
 import { formatTable } from "../../text/table.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
@@ -11,14 +16,8 @@ import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
 import { describeAddress } from "../../net/named_hosts.ts";
-import type {
-  GroupHealth,
-  GroupSurvey,
-  ProbeResult,
-  ReportedRosterEntry,
-  ReportedView,
-  StatusReply,
-} from "../host/group_survey.ts";
+import type { GroupSurvey, ProbeResult } from "../host/group_survey.ts";
+import type { GroupHealth } from "../protocol/survey.ts";
 import { GroupAdminClient } from "./group_admin_client.ts";
 import type { GroupOptions } from "./operator_options.ts";
 import { describeReplicas, DIVERGENCE_CAUSES, mergeReplicas } from "./replica_status.ts";

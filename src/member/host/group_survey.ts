@@ -2,14 +2,9 @@
 
 import type { Address } from "../../base/address.ts";
 import type { MemberResult } from "../../multicast/host/member_client.ts";
-import type {
-  ReportedRosterEntry,
-  ReportedView,
-  StatusReply,
-} from "../../multicast/wire/member_requests.ts";
-import { type GroupHealth, Survey, type SurveyTarget } from "../protocol/survey.ts";
+import type { StatusReply } from "../../multicast/wire/member_requests.ts";
+import { Survey, type SurveyTarget } from "../protocol/survey.ts";
 
-export type { GroupHealth, ReportedRosterEntry, ReportedView, StatusReply, SurveyTarget };
 export type ProbeResult = GroupSurvey["probeResults"][number];
 export type RespondingProcess = GroupSurvey["responders"][number];
 

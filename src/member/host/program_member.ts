@@ -52,7 +52,7 @@ const LAST_READS_TIMEOUT_MS = 2000;
 
 export type ChannelFormat = "json" | "msgpack";
 
-export type { BootstrapPolicy, MemberPhase, ProgramEvent, StateOrigin };
+export type { ProgramEvent };
 
 type HostOptions = NamedGroupHostOptions<ProgramGroup>;
 

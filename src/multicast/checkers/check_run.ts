@@ -39,8 +39,6 @@ import { checkValidity } from "./validity.ts";
 import { downgradeIfUnobserved, inconclusive, type Property, type Verdict } from "./verdict.ts";
 import { checkViews } from "./views.ts";
 
-export type { LatencyEndpoint, Percentiles };
-
 /** The verdicts and measures of a run. */
 export interface CheckResult {
   readonly verdicts: Readonly<Record<Property, Verdict>>;

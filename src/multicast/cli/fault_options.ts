@@ -16,7 +16,8 @@ import {
 } from "../../cli/values/fault_plan.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { type DurationRange, formatDuration } from "../../os/parse_quantity.ts";
-import { FAILURE_TIMEOUT_MS, hasFaults, minRunDurationMs } from "../host/fault_injector.ts";
+import { hasFaults, minRunDurationMs } from "../host/fault_injector.ts";
+import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
 
 /** A fault plan and the failure detector's timeout. */
 export interface FaultOptions extends FaultPlan {

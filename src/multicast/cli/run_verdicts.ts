@@ -23,7 +23,8 @@ import { verdictsWithLogNames, withLogNames } from "../checkers/log_names.ts";
 import { maxMulticastCount } from "../checkers/measures.ts";
 import { allInconclusive, type Property, type Verdict } from "../checkers/verdict.ts";
 import { findOverload } from "../checkers/overload.ts";
-import { formatKindCounts, type LoggedRun } from "../host/log_directory.ts";
+import { formatKindCounts } from "../history/event_kinds.ts";
+import type { LoggedRun } from "../history/log_folder.ts";
 import { buildRunSummary, type RunDescription, type RunResult } from "./summarize_run.ts";
 
 /**

@@ -28,7 +28,7 @@ import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import { checkLatencyBounds } from "../checkers/bounded_latency.ts";
 import { checkRun } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
-import type { RunNotes } from "../host/log_directory.ts";
+import type { RunNotes } from "../history/run_notes.ts";
 import { writeRun } from "../host/run_folder.ts";
 import { NetworkRecorder } from "../simulator/network_recorder.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";

@@ -2,6 +2,7 @@
 
 import { findOrderTraits } from "../../base/order_traits.ts";
 import { findBottleneck, type RunPath } from "../../base/path_state.ts";
+import type { LatencyEndpoint } from "../../history/run.ts";
 import {
   PROMISED_PROPERTIES,
   type PromisedProperty,
@@ -9,14 +10,9 @@ import {
   type RunSummary,
 } from "../../report/run_event.ts";
 import type { DigestCheckResult } from "../checkers/check_digests.ts";
-import {
-  type CheckResult,
-  firstViolatedVerdict,
-  type LatencyEndpoint,
-  type Percentiles,
-  promised,
-} from "../checkers/check_run.ts";
+import { type CheckResult, firstViolatedVerdict, promised } from "../checkers/check_run.ts";
 import type { Witness } from "../checkers/verdict.ts";
+import type { Percentiles } from "../history/latencies.ts";
 
 /** The result of checking a run, from its journals or from digests. */
 export type RunResult = CheckResult | DigestCheckResult;

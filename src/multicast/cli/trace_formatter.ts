@@ -2,7 +2,7 @@
 
 import { plural } from "../../base/plural.ts";
 import type { ProcessId } from "../../base/process.ts";
-import type { TracedSegment, TracedView, TraceEvent } from "../host/named_group_host.ts";
+import type { TracedSegment, TracedView, TraceEvent } from "../protocol/trace/trace_event.ts";
 import {
   describeArrival,
   describeBlockers,

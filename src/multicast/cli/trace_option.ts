@@ -3,7 +3,7 @@
 import { toggle } from "../../cli/options.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { TraceListener } from "../host/named_group_host.ts";
+import type { TraceListener } from "../protocol/trace/trace_event.ts";
 import { TraceFormatter } from "./trace_formatter.ts";
 
 export const traceOption = toggle(

@@ -1,7 +1,8 @@
 /** The datagram size of a member of a group, and its replies to probes. */
 
 import { isLoopback } from "../../base/address.ts";
-import { loopbackDatagramBytes, SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
+import { loopbackDatagramBytes } from "../../net/datagram_sizes.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import type { PathHints } from "../protocol/discovery/named_group_options.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";

@@ -2,9 +2,6 @@
 
 import type { FaultPlan } from "../../base/fault_plan.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
-import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
-
-export { FAILURE_TIMEOUT_MS };
 
 /** The faults that can be injected. Processes are identified by their original numbers. */
 export interface FaultTargets {

@@ -11,10 +11,10 @@ import {
   fetchMemberList,
   type MemberList,
   Registration,
-  type RegistrationState,
   retryWhileUnavailable,
   sendForgetRequest,
 } from "../../manager/host/manager_client.ts";
+import type { RegistrationState } from "../../manager/protocol/lease_holder.ts";
 import type { LostMember, ProcessDetails } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";

@@ -1,7 +1,5 @@
 import type { DatagramCounts } from "../../net/datagram_socket.ts";
 
-export type { GroupStats } from "../protocol/views/group_stats.ts";
-
 /** Counts the traffic that a process has sent, and the datagrams that it couldn't decode. */
 export interface GroupTraffic extends DatagramCounts {
   readonly malformed: number;

@@ -20,6 +20,7 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
+import type { ProcessIdentity } from "../../codec/process_identity.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
@@ -28,12 +29,7 @@ import { airPlayHint } from "../../net/tcp_errors.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
-import {
-  hasExited,
-  ownIdentity,
-  type ProcessIdentity,
-  processState,
-} from "../../os/process_identity.ts";
+import { hasExited, ownIdentity, processState } from "../../os/process_identity.ts";
 import { ExitDetector } from "../protocol/views/exit_detector.ts";
 import { isSameMember, type Member } from "../protocol/views/view.ts";
 import {

@@ -25,12 +25,8 @@ import {
 import { findRuns } from "../history/find_runs.ts";
 import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
-import type { RunNotes } from "../history/run_notes.ts";
 import { EntryFileReader } from "./entry_files.ts";
 import { findSimilarNames, isShivizExport, looksLikeLog } from "./log_detection.ts";
-
-export { formatKindCounts } from "../history/event_kinds.ts";
-export type { LoggedRun, RunNotes };
 
 /** The metadata of a run, stored next to its logs. */
 export const RUN_METADATA_FILE = "run.json";

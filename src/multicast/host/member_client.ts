@@ -12,8 +12,6 @@ import {
   type MemberRequest,
 } from "../wire/member_requests.ts";
 
-export type { MemberRequest };
-
 export interface MemberRequestOptions {
   readonly authenticator: Authenticator | undefined;
   /** The timeout for connecting. The same timeout then applies to the reply. */

@@ -32,11 +32,7 @@ import {
 import { hashMemberList, hashNames } from "../protocol/discovery/list_hash.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
-import type {
-  Contact,
-  FormerMember,
-  MemberStatus,
-} from "../protocol/discovery/named_group_events.ts";
+import type { Contact, MemberStatus } from "../protocol/discovery/named_group_events.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
@@ -68,13 +64,7 @@ import {
 import { handleMemberRequest } from "./member_server.ts";
 import { TcpCarrier } from "./tcp_carrier.ts";
 
-export type {
-  TracedSegment,
-  TracedView,
-  TraceEvent,
-  TraceListener,
-} from "../protocol/trace/trace_event.ts";
-export type { FormerMember, GroupSource, ListedMember, MemberStatus };
+export type { GroupSource, ListedMember };
 
 /**
  * The number of members to watch if split brain must be prevented. The last survivor on a machine

@@ -35,8 +35,6 @@ import {
   withFileContext,
 } from "./log_directory.ts";
 
-export type { Journal, NetworkTrace, RunInfo };
-
 /** The subfolder for drafts, which readers ignore. */
 const DRAFT_FOLDER = ".unfinished";
 

@@ -5,8 +5,8 @@
 
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import { uniformDeliveryMs } from "../../base/uniform_delivery.ts";
+import { MULTICAST, RECEIVE } from "../../history/journal.ts";
 import type { LatencyEndpoint, Run } from "../../history/run.ts";
-import { MULTICAST, RECEIVE } from "../../report/event_columns.ts";
 import type { LatencyReport, MulticastRunReport, PairLatency } from "../../report/report_data.ts";
 import { forEachDelivery, measureLatencies, nearestRankQuantile } from "../history/latencies.ts";
 import { MessageIndex } from "../history/message_index.ts";

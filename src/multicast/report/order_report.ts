@@ -8,6 +8,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import { displayEntry } from "../../history/entry_text.ts";
+import { DELIVER, MULTICAST } from "../../history/journal.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import type { Run } from "../../history/run.ts";
 import {
@@ -18,7 +19,7 @@ import {
   isLocatedByEvent,
   isPropertyRequired,
 } from "../../report/checked_properties.ts";
-import { DELIVER, type DeliveredRounds, MULTICAST } from "../../report/event_columns.ts";
+import type { DeliveredRounds } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 import { packEvents, packRounds } from "../../report/packed_log.ts";
 import type {

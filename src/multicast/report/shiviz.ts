@@ -15,13 +15,11 @@
  * order, so an event omitted at the end can't have caused an included one.
  */
 
-import { EVENT_KINDS } from "../../history/journal.ts";
+import { EVENT_KINDS, MULTICAST } from "../../history/journal.ts";
 import { SHIVIZ_HEADER } from "../../history/log_format.ts";
 import type { Run } from "../../history/run.ts";
-import { type EventColumns, MULTICAST } from "../../report/event_columns.ts";
+import type { EventColumns } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
-
-export { SHIVIZ_HEADER };
 
 /** The maximum number of events in a file. ShiViz takes time quadratic in the number of events. */
 export const MAX_SHIVIZ_EVENTS = 5000;

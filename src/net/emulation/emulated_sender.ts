@@ -1,7 +1,8 @@
 /** Sends datagrams over an emulated network whose links all have the same parameters. */
 
 import type { Address } from "../../base/address.ts";
-import { AddressBook, type Destination } from "../address_book.ts";
+import type { Destination } from "../../base/address_cache.ts";
+import { AddressBook } from "../address_book.ts";
 import type { DatagramSocket } from "../datagram_socket.ts";
 import { LinuxSocket } from "../udp/linux_socket.ts";
 import { LinkEmulator } from "./link_emulator.ts";

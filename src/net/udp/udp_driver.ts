@@ -1,7 +1,5 @@
 /** The interface between a datagram socket and the system calls that move its datagrams. */
 
-export type { UdpStatus } from "../../codec/udp_status.ts";
-
 /** The largest UDP payload. */
 export const MAX_UDP_BYTES = 65_535;
 

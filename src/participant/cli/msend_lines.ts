@@ -8,7 +8,8 @@ import type { Signals } from "../../cli/signals.ts";
 import { BYTE_DECODER, LineReader } from "../../cli/terminal/line_reader.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { type Coordinators, newRequestId } from "../../persistent/host/coordinator_client.ts";
+import { newRequestId } from "../../persistent/host/coordinator_client.ts";
+import type { Coordinators } from "../../persistent/protocol/failover.ts";
 import { isOutcomeUnknown, MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
 

@@ -6,12 +6,11 @@ import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { printableAscii } from "../../os/line_buffer.ts";
 import { fileHolderHint } from "../../os/resource_holder.ts";
 import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
-import { describeRange } from "../../persistent/protocol/messages.ts";
-import { describeLoss, type LossMarker } from "../host/log_markers.ts";
+import type { Gap, LossMarker } from "../../persistent/protocol/log_state.ts";
+import { describeRange, type Message } from "../../persistent/protocol/messages.ts";
+import { describeLoss } from "../host/log_markers.ts";
 import { formatQueuedCount } from "../host/participant_events.ts";
 import type {
-  Gap,
-  Message,
   ParticipantEvent,
   ParticipantHost,
   ParticipantStatus,

@@ -7,12 +7,9 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { commandName, SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { formatSeconds, parseWholeNumber } from "../../cli/values/numbers.ts";
 import { MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
+import type { CommandOutcome } from "../../persistent/protocol/participant_commands.ts";
 import type { MsendOutcome } from "../host/participant_events.ts";
-import type {
-  CommandOutcome,
-  ParticipantEvent,
-  ParticipantHost,
-} from "../host/participant_host.ts";
+import type { ParticipantEvent, ParticipantHost } from "../host/participant_host.ts";
 import { describeRoute, type ParticipantOutput } from "./participant_output.ts";
 
 /** How long `quit` waits for the coordinator. */

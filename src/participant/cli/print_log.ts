@@ -3,8 +3,9 @@
 import { inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { LossMarker } from "../../persistent/protocol/log_state.ts";
 import { describeRange, type Message } from "../../persistent/protocol/messages.ts";
-import { describeLoss, type LossMarker } from "../host/log_markers.ts";
+import { describeLoss } from "../host/log_markers.ts";
 import { type LogEntry, readLog, UnreadableLogError } from "../host/log_reader.ts";
 import { toLossEvent, toMessageEvent } from "./participant_output.ts";
 

@@ -22,8 +22,6 @@ import type { LogMarker, LogState, LossMarker } from "../../persistent/protocol/
 import { describeRange, type MemberId } from "../../persistent/protocol/messages.ts";
 import type { Epoch } from "../../persistent/protocol/store_history.ts";
 
-export type { LossMarker };
-
 const STORE_PATTERN = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
 const EPOCHS_PATTERN = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
 const RESTORED_PATTERN =

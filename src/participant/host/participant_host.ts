@@ -13,13 +13,8 @@ import { portInUseHint } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { NoLeaderError } from "../../persistent/host/coordinator_errors.ts";
-import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
-import type {
-  LinkCloseReason,
-  MemberId,
-  Message,
-  Reply,
-} from "../../persistent/protocol/messages.ts";
+import { logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
+import type { LinkCloseReason, Reply } from "../../persistent/protocol/messages.ts";
 import { Participant, type ParticipantCommand } from "../../persistent/protocol/participant.ts";
 import {
   type CommandOutcome,
@@ -46,18 +41,7 @@ import { ParticipantRequests } from "./participant_requests.ts";
 import { QueueFile } from "./queue_file.ts";
 import { QueueSender } from "./queue_sender.ts";
 
-export type {
-  CommandName,
-  CommandOutcome,
-  CoordinatorStatus,
-  Gap,
-  MemberId,
-  Message,
-  ParticipantEvent,
-  ParticipantHostOptions,
-  ParticipantState,
-  ParticipantStatus,
-};
+export type { ParticipantEvent, ParticipantHostOptions, ParticipantStatus };
 
 /** How often `join` tries to lock the log while another process holds it. */
 const LOCK_RETRY_MS: Millis = 1000;

@@ -23,9 +23,9 @@ import {
   defaultListenAddress,
   listMembers,
   Registration,
-  type RegistrationState,
   retryWhileUnavailable,
 } from "../../manager/host/manager_client.ts";
+import type { RegistrationState } from "../../manager/protocol/lease_holder.ts";
 import { createTracePrinter } from "../../multicast/cli/trace_option.ts";
 import { isBoundTo } from "../../multicast/host/member_address.ts";
 import type { Authenticator } from "../../net/authenticator.ts";

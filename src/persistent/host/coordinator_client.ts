@@ -33,8 +33,6 @@ import {
 } from "./coordinator_errors.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
 
-export type { Coordinators };
-
 export interface RequestOptions {
   /**
    * How long to keep retrying.

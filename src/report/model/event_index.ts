@@ -6,8 +6,9 @@
  * inconsistent. An event that precedes its cause is treated as having no cause.
  */
 
+import { DELIVER, MULTICAST, RECEIVE } from "../../history/journal.ts";
 import { MessageNumbering } from "../../history/message_numbering.ts";
-import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "../event_columns.ts";
+import type { EventColumns } from "../event_columns.ts";
 
 /** The event number that stands for "no event". */
 export const NONE = -1;

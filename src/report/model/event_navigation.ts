@@ -3,7 +3,7 @@
  * through overlapping events.
  */
 
-import { DELIVER, MULTICAST } from "../event_columns.ts";
+import { DELIVER, MULTICAST } from "../../history/journal.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
 

@@ -1,7 +1,7 @@
 /** Describes events in English: what happened, when, and how long it took. */
 
 import { formatInteger, plural } from "../../base/plural.ts";
-import { DELIVER, MULTICAST, RECEIVE } from "../event_columns.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../history/journal.ts";
 import type { CausalCones } from "./causal_cones.ts";
 import { FUTURE, PAST } from "./causal_cones.ts";
 import { CONCURRENT } from "./causal_cones.ts";

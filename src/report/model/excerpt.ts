@@ -3,7 +3,7 @@
  * large to be legible.
  */
 
-import { MULTICAST } from "../event_columns.ts";
+import { MULTICAST } from "../../history/journal.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
 import { findRelatedEvents } from "./violation_events.ts";

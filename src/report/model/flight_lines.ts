@@ -3,8 +3,8 @@
  * as a line from the sender's lane to the receiver's.
  */
 
+import { DELIVER, RECEIVE } from "../../history/journal.ts";
 import type { Flight, NetworkTrace } from "../../history/network_trace.ts";
-import { DELIVER, RECEIVE } from "../event_columns.ts";
 import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 

@@ -6,7 +6,7 @@
  */
 
 import { findFirstTrue } from "../../base/binary_search.ts";
-import { DELIVER } from "../event_columns.ts";
+import { DELIVER } from "../../history/journal.ts";
 import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { FaultBand } from "./fault_bands.ts";

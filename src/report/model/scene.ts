@@ -2,8 +2,9 @@
 
 import { findOrderTexts } from "../../base/order_texts.ts";
 import { findOrderTraits } from "../../base/order_traits.ts";
+import { MULTICAST } from "../../history/journal.ts";
 import { hasMembershipChange, isPropertyRequired } from "../checked_properties.ts";
-import { type EventColumns, MULTICAST } from "../event_columns.ts";
+import type { EventColumns } from "../event_columns.ts";
 import type { MulticastRunReport } from "../report_data.ts";
 import { type Axis, type AxisKind, buildOrderAxis, buildTimeAxis, clocksAgree } from "./axis.ts";
 import { EventIndex, NONE } from "./event_index.ts";

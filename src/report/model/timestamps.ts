@@ -1,6 +1,6 @@
 /** The Lamport timestamps that the diagram shows above multicasts and deliveries. */
 
-import { RECEIVE } from "../event_columns.ts";
+import { RECEIVE } from "../../history/journal.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 /** The width of a digit, and the space between two timestamps, in pixels. */

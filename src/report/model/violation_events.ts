@@ -1,7 +1,7 @@
 /** Maps violations to events, and finds where a diagram opens. */
 
+import { DELIVER } from "../../history/journal.ts";
 import { isLocatedByEvent, isPropertyRequired } from "../checked_properties.ts";
-import { DELIVER } from "../event_columns.ts";
 import type { ReportedVerdict, ViolatingDelivery } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 

@@ -7,16 +7,12 @@ import { capitalize } from "../../report/model/formats.ts";
 import { type CheckResult, checkRun } from "../checkers/check_run.ts";
 import { checkLimits, describeReading, readLimits } from "../checkers/limits.ts";
 import { checkDeliveries } from "../checkers/multicast.ts";
+import type { Finding } from "../history/run_history.ts";
 import { formatHistory } from "../host/jepsen_history.ts";
-import {
-  executeRun,
-  type Finding,
-  type Phase,
-  type Program,
-  type RunRecord,
-  type RunResult,
-} from "../host/test_run_host.ts";
+import { executeRun, type Program, type RunResult } from "../host/test_run_host.ts";
 import { nodeName } from "../protocol/messages.ts";
+import type { RunRecord } from "../protocol/run_record.ts";
+import type { Phase } from "../protocol/test_run.ts";
 import { describeSummary, type TestRunStats } from "../report/run_summary.ts";
 import type { CheckedRun, Driver, Runner, RunObservers, RunWarning } from "./checked_run.ts";
 import { measureCosts, summarizeRun } from "./run_costs.ts";

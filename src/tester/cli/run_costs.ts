@@ -3,7 +3,7 @@
 import type { Costs } from "../checkers/limits.ts";
 import { lastDeliveryLatencies } from "../checkers/multicast.ts";
 import { computeStaleTimes, SET_SCHEMAS } from "../checkers/sets.ts";
-import type { RunRecord } from "../host/test_run_host.ts";
+import type { RunRecord } from "../protocol/run_record.ts";
 import { LATENESS_WARNING_MS, summarize, type TestRunStats } from "../report/run_summary.ts";
 import type { TestSpec } from "./test_options.ts";
 import { resolveTestSize } from "./test_settings.ts";

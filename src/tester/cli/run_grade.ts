@@ -25,7 +25,7 @@ import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../text/table.ts";
 import type { Verdict } from "../checkers/check_run.ts";
-import { findErrorLine } from "../host/transcript.ts";
+import { findErrorLine } from "../protocol/crash_output.ts";
 import {
   type ClassResults,
   countVerdicts,

@@ -46,7 +46,6 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import { rejectShellOperators, shellSplit } from "../../os/shell_quote.ts";
 import { COMMON_LEVELS, ISOLATION_LEVELS } from "../../judge/checkers/isolation/levels.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
-import type { Host } from "../host/sockets/socket_run_host.ts";
 import {
   MAX_CLIENTS,
   MAX_NODES,
@@ -56,6 +55,7 @@ import {
   type TestWorkload,
   WORKLOADS,
 } from "../protocol/messages.ts";
+import type { Host } from "../protocol/sockets/scenario.ts";
 import { FAULT_KINDS } from "./draw_faults.ts";
 import { maelstromOptions } from "./maelstrom_options.ts";
 

@@ -20,7 +20,6 @@ import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { findCommand } from "../../os/find_command.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
-import type { TestRunSettings } from "../host/test_run_host.ts";
 import {
   MAX_CLIENTS,
   MAX_REQUESTS,
@@ -29,6 +28,7 @@ import {
   type WorkloadName,
   WORKLOADS,
 } from "../protocol/messages.ts";
+import type { TestRunSettings } from "../protocol/test_run.ts";
 import { generateFaults, generateNemesisFaults, minNodeCount } from "./draw_faults.ts";
 import { checkSocketOptions } from "./sockets/socket_options.ts";
 import {

@@ -5,7 +5,7 @@ import type { Millis } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
 import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
 
-export type { Body, Rules, WorkloadName } from "../protocol/messages.ts";
+export type { Rules, WorkloadName } from "../protocol/messages.ts";
 export type { InterimVerdict } from "../protocol/convergence.ts";
 export type { PacketBody } from "../protocol/sockets/ip_packet.ts";
 export type * from "../protocol/run_record.ts";

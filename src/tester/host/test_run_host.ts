@@ -11,8 +11,7 @@ import { Reaper } from "./reaper.ts";
 import { INSPECTION_INTERVAL_MS, RunClock } from "./run_clock.ts";
 import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
 
-export type { Phase, Program, TestRunSettings, TranscriptListener };
-export type { Finding, Flight, RunRecord, StderrLine } from "../history/run_history.ts";
+export type { Program, TranscriptListener };
 
 /** Controls and observes a test run. */
 export interface RunHooks {

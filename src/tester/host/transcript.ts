@@ -11,8 +11,6 @@ import { EXCEPTION_MARKERS, findErrorLine, shortenStackTraces } from "../protoco
 import type { Flight } from "../protocol/run_record.ts";
 import { LineSplitter } from "../wire/node_lines.ts";
 
-export { findErrorLine };
-
 /** Receives entries as they occur. Times are on the host's clock. */
 export interface TranscriptListener {
   onFlight(flight: Flight): void;

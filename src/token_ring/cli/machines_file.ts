@@ -12,8 +12,10 @@ import { isIP, resolveAll } from "../../net/resolve.ts";
 import { optionArgs } from "../../os/shell_quote.ts";
 import { STATE_FOLDER_REMEDY, stateFolder } from "../../os/state_folder.ts";
 import { findErrno } from "../../os/transient_error.ts";
-import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_machines.ts";
+import { toMachineLines } from "../host/ring_machines.ts";
 import { VoteFileError } from "../host/ring_vote_file.ts";
+import { MAX_NODES } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 
 /**
@@ -26,8 +28,8 @@ export async function loadMachines(path: string, warn: Warn): Promise<readonly R
   const machines = await loadMembers(path, DEFAULT_MAX_MEMBERS, warn).catch((error) => {
     throw inputError(error, "--machines");
   });
-  if (machines.length > MAX_RING_NODES) {
-    throw new UsageError(`--machines: ${path}: a ring has at most ${MAX_RING_NODES} machines`);
+  if (machines.length > MAX_NODES) {
+    throw new UsageError(`--machines: ${path}: a ring has at most ${MAX_NODES} machines`);
   }
   return machines;
 }

@@ -15,9 +15,10 @@ import {
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
-import { localNodeAddress, type RingMachine } from "../host/ring_machines.ts";
+import { localNodeAddress } from "../host/ring_machines.ts";
 import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
 import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 import {
   asUsageError,
   findNodeIndex,

@@ -4,7 +4,7 @@ import { findSimilar } from "@optique/core/suggestion";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { givenName } from "../../cli/node_options.ts";
 import { parseKeyword, parseName } from "../../cli/values/keywords.ts";
-import { RING_COMMANDS } from "../host/ring_lock.ts";
+import { RING_COMMANDS } from "../wire/ring_control_messages.ts";
 
 export const ACTIONS = [...RING_COMMANDS, "status"] as const;
 

@@ -22,8 +22,8 @@ import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { START_QUORUMS } from "../host/ring_lock.ts";
 import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../protocol/messages.ts";
+import { START_QUORUMS } from "../wire/ring_control_messages.ts";
 import { ACTIONS, type RawArguments, type TokenringArguments } from "./tokenring_arguments.ts";
 
 /** A word that may be an action. `interpretArguments` decides what it is, and validates it. */

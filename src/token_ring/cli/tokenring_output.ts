@@ -8,8 +8,10 @@ import { nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
-import { isOnOneHost, type RingMachine } from "../host/ring_machines.ts";
-import type { RingHostEvent, RingNodeStatus } from "../host/ring_node.ts";
+import { isOnOneHost } from "../host/ring_machines.ts";
+import type { RingHostEvent } from "../host/ring_node.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
+import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 
 /** The minimum interval between two token arrivals that are printed in text output. */
 const TOKEN_PRINT_INTERVAL_MS = 1000;

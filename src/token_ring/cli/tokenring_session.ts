@@ -11,10 +11,10 @@ import type {
   LockListener,
 } from "../host/ring_lock.ts";
 import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
+import type { RingCommand } from "../wire/ring_control_messages.ts";
 import type { TokenringOutput } from "./tokenring_output.ts";
 import {
   RING_COMMAND_TABLE,
-  type RingCommand,
   type RingCommandRow,
   type RingState,
   stateAfterEvent,

@@ -3,14 +3,12 @@
  * generated from this table.
  */
 
-import { RING_COMMANDS, type RingCommand } from "../host/ring_lock.ts";
+import type { RingCommand } from "../wire/ring_control_messages.ts";
 
 /** The states of a session with respect to the lock. */
 export const RING_STATES = ["unstarted", "idle", "waiting", "holding"] as const;
 
 export type RingState = (typeof RING_STATES)[number];
-
-export { RING_COMMANDS, type RingCommand };
 
 /** The effect of each command in one state: a transition, or a refusal with its reason. */
 export type RingCommandRow = Readonly<

@@ -6,8 +6,8 @@
 import type { Millis } from "../../base/process.ts";
 import type { MachineListTranslator } from "../protocol/machine_list_translator.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
-import type { RingConfig } from "../wire/list_datagrams.ts";
-import { type RingMachine, toMachineLines } from "./ring_machines.ts";
+import type { RingConfig, RingMachine } from "../wire/list_datagrams.ts";
+import { toMachineLines } from "./ring_machines.ts";
 import type { RingVoteFile } from "./ring_vote_file.ts";
 
 /**

@@ -2,7 +2,8 @@
 
 import type { VoteFileContents } from "../protocol/state_file.ts";
 import { initialLists } from "../protocol/state_inheritance.ts";
-import { computeRingId, type RingMachine, toMachineLines, withLines } from "./ring_machines.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
+import { computeRingId, toMachineLines, withLines } from "./ring_machines.ts";
 import type { VoteFileOwner } from "./vote_file_format.ts";
 
 /**

@@ -6,13 +6,6 @@
 import type { Millis } from "../../base/process.ts";
 import type { RingCommand } from "../wire/ring_control_messages.ts";
 
-export {
-  RING_COMMANDS,
-  type RingCommand,
-  START_QUORUMS,
-  type StartQuorum,
-} from "../wire/ring_control_messages.ts";
-
 /** Receives the events of a lock request. Times are on the clock of `performance.now()`. */
 export interface LockListener {
   /** False if no command has to be killed before the lease expires. True by default. */

@@ -10,13 +10,8 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { localAddressOf } from "../../net/bind.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
-import { DEFAULT_LEASE_MS, MAX_NODES } from "../protocol/messages.ts";
+import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
-
-export type { RingMachine };
-
-/** The maximum number of machines in a file. */
-export const MAX_RING_NODES = MAX_NODES;
 
 /** The IDs of a machine list and of the ring that it forms. */
 export interface RingIdentity {

@@ -10,7 +10,6 @@ import type { CommandHandler } from "./ring_lock.ts";
 import { TokenRingHost, type TokenRingHostOptions } from "./token_ring_host.ts";
 
 export { BLOCK_REASONS } from "./ring_diagnosis.ts";
-export type { RingNodeStatus };
 export type { RingHostEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How often to check whether the node can hand over its address. */

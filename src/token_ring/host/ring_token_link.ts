@@ -16,10 +16,10 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { openTcp } from "../../net/tcp_client.ts";
 import type { ByteStream } from "../../net/tcp_connection.ts";
 import type { TokenMessage } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 import type { RingCodecs } from "../wire/ring_codecs.ts";
 import type { RingTokensRequest } from "../wire/ring_control_messages.ts";
 import { MAX_TOKEN_BYTES, type RingDatagramCodec } from "../wire/ring_datagrams.ts";
-import type { RingMachine } from "./ring_machines.ts";
 
 /** The delay before reconnecting after a failure. */
 const RECONNECT_DELAY_MS: Millis = 1000;

@@ -26,7 +26,7 @@ import type {
 import { QUERY_INTERVAL_MS } from "../protocol/other_rings.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
-import type { RingConfig } from "../wire/list_datagrams.ts";
+import type { RingConfig, RingMachine } from "../wire/list_datagrams.ts";
 import { ListExchange } from "../wire/list_exchange.ts";
 import type { RingNodeStatus, RingReply, StartQuorum } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
@@ -42,7 +42,6 @@ import {
   newIncarnation,
   nodeNames,
   RingDestinations,
-  type RingMachine,
 } from "./ring_machines.ts";
 import { RingTokenLink } from "./ring_token_link.ts";
 import { requireDefaultVotePath, RingVoteFile } from "./ring_vote_file.ts";

@@ -10,7 +10,8 @@ import { GossipSession, type SessionNode } from "../../../src/gossip/cli/gossip_
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
 import { watchMachines } from "../../../src/gossip/cli/run_gossip.ts";
 import { loadWords, parseWords } from "../../../src/gossip/cli/word_list.ts";
-import type { DeliveredRumor, GossipNodeReport } from "../../../src/gossip/host/gossip_host.ts";
+import type { GossipNodeReport } from "../../../src/gossip/host/gossip_host.ts";
+import type { DeliveredRumor } from "../../../src/gossip/protocol/messages.ts";
 import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";

@@ -6,8 +6,8 @@ import {
   GossipHost,
   type GossipHostOptions,
   type GossipNodeReport,
-  MAX_RUMOR_BYTES,
 } from "../../../src/gossip/host/gossip_host.ts";
+import { MAX_RUMOR_BYTES } from "../../../src/gossip/protocol/messages.ts";
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";

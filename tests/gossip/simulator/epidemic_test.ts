@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { BrokenInvariant } from "../../../src/base/assert.ts";
 import { Random } from "../../../src/base/random.ts";
+import { GOSSIP_MODES } from "../../../src/gossip/protocol/gossip_options.ts";
 import {
   Epidemic,
   type EpidemicOptions,
   type EpidemicResult,
-  GOSSIP_MODES,
   PartnerSampler,
 } from "../../../src/gossip/simulator/epidemic.ts";
 import {

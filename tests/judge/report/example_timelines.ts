@@ -1,6 +1,6 @@
 /** Small and large timelines for the tests of the layout and the page. */
 
-import type { Timeline, TimelineOperation } from "../../../src/judge/report/history_report.ts";
+import type { Timeline, TimelineOperation } from "../../../src/judge/history/timeline.ts";
 
 export function operation(client, label, start, end, failed = false): TimelineOperation {
   return { client, label, description: `${client} ${label} from ${start}`, start, end, failed };

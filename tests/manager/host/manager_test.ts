@@ -6,7 +6,6 @@ import {
   listMembers,
   Registration,
   type RegistrationOptions,
-  type RegistrationState,
   sendManagerRequest,
 } from "../../../src/manager/host/manager_client.ts";
 import {
@@ -14,6 +13,7 @@ import {
   ManagerServer,
   type MembershipChange,
 } from "../../../src/manager/host/manager_server.ts";
+import type { RegistrationState } from "../../../src/manager/protocol/lease_holder.ts";
 import {
   decodeManagerRequest,
   type Registrant,

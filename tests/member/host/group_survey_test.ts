@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describeHealth } from "../../../src/member/cli/run_member_status.ts";
-import { GroupSurvey, type SurveyTarget } from "../../../src/member/host/group_survey.ts";
+import { GroupSurvey } from "../../../src/member/host/group_survey.ts";
+import type { SurveyTarget } from "../../../src/member/protocol/survey.ts";
 import type { MemberResult } from "../../../src/multicast/host/member_client.ts";
 import type { ReportedView, StatusReply } from "../../../src/multicast/wire/member_requests.ts";
 

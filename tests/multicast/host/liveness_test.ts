@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import type { ProcessIdentity } from "../../../src/codec/process_identity.ts";
 import { LivenessMonitor } from "../../../src/multicast/host/liveness.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.ts";
-import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
+import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { inTime, Waiter } from "../../waiter.ts";

@@ -1,11 +1,7 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import {
-  DELIVER,
-  type EventColumns,
-  MULTICAST,
-  RECEIVE,
-} from "../../../src/report/event_columns.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../../src/history/journal.ts";
+import type { EventColumns } from "../../../src/report/event_columns.ts";
 import {
   CONCURRENT,
   findCausalCones,

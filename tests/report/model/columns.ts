@@ -1,12 +1,8 @@
 /** Events for tests, written by hand or generated at random. */
 
 import type { Random } from "../../../src/base/random.ts";
-import {
-  DELIVER,
-  type EventColumns,
-  MULTICAST,
-  RECEIVE,
-} from "../../../src/report/event_columns.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../../src/history/journal.ts";
+import type { EventColumns } from "../../../src/report/event_columns.ts";
 
 /**
  * Parses events in short form. "m0:1@0", "r0:1@2" and "d0:1@2" are process 0's multicast of its

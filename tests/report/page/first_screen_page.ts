@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { DELIVER, type DeliveredRounds, MULTICAST } from "../../../src/report/event_columns.ts";
+import { DELIVER, MULTICAST } from "../../../src/history/journal.ts";
+import type { DeliveredRounds } from "../../../src/report/event_columns.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
 import { assertAccessible } from "./accessibility.ts";
 import { assertOnFirstScreen, browserTest, hasPainted, PHONE, PROJECTOR } from "./browser.ts";

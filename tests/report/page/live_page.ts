@@ -1,7 +1,7 @@
 /** Tests of the live page, in a browser. */
 
 import assert from "node:assert/strict";
-import { DELIVER } from "../../../src/report/event_columns.ts";
+import { DELIVER } from "../../../src/history/journal.ts";
 import type { LiveEvents } from "../../../src/report/live_message.ts";
 import type { RunSummary } from "../../../src/report/run_event.ts";
 import { RunningProcess } from "../../cli/processes.ts";

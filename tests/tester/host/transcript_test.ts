@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { findErrorLine, Transcript } from "../../../src/tester/host/transcript.ts";
+import { Transcript } from "../../../src/tester/host/transcript.ts";
+import { findErrorLine } from "../../../src/tester/protocol/crash_output.ts";
 
 /** What precedes the frames, one frame, and what follows. The exception's line has "cause". */
 const CRASHES = {

@@ -2,12 +2,9 @@ import assert from "node:assert/strict";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { describeNoQuorum, TokenringOutput } from "../../../src/token_ring/cli/tokenring_output.ts";
 import { TokenringSession } from "../../../src/token_ring/cli/tokenring_session.ts";
-import {
-  RING_COMMAND_TABLE,
-  RING_COMMANDS,
-  RING_STATES,
-} from "../../../src/token_ring/cli/tokenring_states.ts";
+import { RING_COMMAND_TABLE, RING_STATES } from "../../../src/token_ring/cli/tokenring_states.ts";
 import type { LockHandle, LockListener } from "../../../src/token_ring/host/ring_lock.ts";
+import { RING_COMMANDS } from "../../../src/token_ring/wire/ring_control_messages.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 
 const STATUS = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
 import { RingNode, type TokenRingHostOptions } from "../../../src/token_ring/host/ring_node.ts";
+import type { RingMachine } from "../../../src/token_ring/wire/list_datagrams.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

@@ -2,12 +2,9 @@ import assert from "node:assert/strict";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
 import type { LockListener } from "../../../src/token_ring/host/ring_lock.ts";
-import {
-  identifyRing,
-  isAddressInUse,
-  type RingMachine,
-} from "../../../src/token_ring/host/ring_machines.ts";
+import { identifyRing, isAddressInUse } from "../../../src/token_ring/host/ring_machines.ts";
 import { type RingHostEvent, RingNode } from "../../../src/token_ring/host/ring_node.ts";
+import type { RingMachine } from "../../../src/token_ring/wire/list_datagrams.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { Waiter } from "../../waiter.ts";

@@ -1,13 +1,9 @@
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
 import { describeDifferences } from "../../../src/token_ring/host/ring_differences.ts";
-import {
-  identifyRing,
-  RingDestinations,
-  type RingMachine,
-} from "../../../src/token_ring/host/ring_machines.ts";
+import { identifyRing, RingDestinations } from "../../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage } from "../../../src/token_ring/protocol/messages.ts";
-import { decodeListPart } from "../../../src/token_ring/wire/list_datagrams.ts";
+import { decodeListPart, type RingMachine } from "../../../src/token_ring/wire/list_datagrams.ts";
 import { ListExchange } from "../../../src/token_ring/wire/list_exchange.ts";
 import { Waiter } from "../../waiter.ts";
 import { RING_MESSAGES } from "./ring_fixture.ts";

@@ -1,20 +1,22 @@
 /** `mpcomm help security`. */
 
+import { MAX_GROUP_SIZE } from "../../../base/process.ts";
+import { MAX_LINE_BYTES as MAX_CHAT_LINE_BYTES } from "../../../chat/wire/chat_messages.ts";
 import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
+import { MAX_FRAME_BYTES } from "../../../codec/framing.ts";
+import { MAX_DATAGRAM_BYTES } from "../../../codec/tuples.ts";
 import {
-  MAX_CHAT_LINE_BYTES,
-  MAX_DATAGRAM_BYTES,
-  MAX_FRAME_BYTES,
-  MAX_GOSSIP_BYTES,
-  MAX_GOSSIP_NODES,
-  MAX_GROUP_SIZE,
-  MAX_MANAGED,
-  MAX_MESSAGE_BYTES,
-  MAX_PARTICIPANTS,
-  MAX_PAYLOAD_BYTES,
-  MAX_RING_NODES,
+  MAX_MEMBERS as MAX_GOSSIP_NODES,
   MAX_RUMOR_BYTES,
-} from "../../host/help_limits.ts";
+} from "../../../gossip/protocol/messages.ts";
+import { MAX_GOSSIP_BYTES } from "../../../gossip/wire/gossip_messages.ts";
+import { MAX_MEMBERS as MAX_MANAGED } from "../../../manager/wire/manager_messages.ts";
+import { MAX_MESSAGE_BYTES } from "../../../multicast/protocol/frame.ts";
+import {
+  MAX_MEMBERS as MAX_PARTICIPANTS,
+  MAX_PAYLOAD_BYTES,
+} from "../../../persistent/protocol/messages.ts";
+import { MAX_NODES as MAX_RING_NODES } from "../../../token_ring/protocol/messages.ts";
 
 export const title =
   "Security: how to secure a group, which ports are open, and what isn't protected";

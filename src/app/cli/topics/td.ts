@@ -2,12 +2,11 @@
 
 import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 import { formatDuration } from "../../../os/parse_quantity.ts";
+import { COORDINATOR_LIMITS, HEARTBEAT_TIMEOUT_MS } from "../../../persistent/protocol/limits.ts";
 import {
-  COORDINATOR_LIMITS,
-  HEARTBEAT_TIMEOUT_MS,
-  MAX_PARTICIPANTS,
+  MAX_MEMBERS as MAX_PARTICIPANTS,
   MAX_PAYLOAD_BYTES,
-} from "../../host/help_limits.ts";
+} from "../../../persistent/protocol/messages.ts";
 
 export const title = "td, the persistence threshold: what a participant gets after being offline";
 

@@ -20,9 +20,9 @@ import { Replica, type ReplicaOutbox } from "../../../persistent/protocol/replic
 import type { Call } from "../../../persistent/protocol/replication/tasks.ts";
 import type { Term } from "../../../persistent/protocol/replication/term.ts";
 import { NO_LEADER_TEXTS, noLeaderReply } from "../../../persistent/wire/no_leader.ts";
+import type { Acknowledgement } from "../../../persistent/wire/persistent_messages.ts";
 import { ActiveCoordinator, PUSH_OPTIONS } from "../active_coordinator.ts";
 import type {
-  Acknowledgement,
   CoordinatorEvent,
   CoordinatorStats,
   RunningCoordinator,

@@ -1,7 +1,7 @@
 /** Draws a laid out timeline. The clients' names, the times and the states stay in view. */
 
 import { type Child, h, svgElement } from "../../../report/page/elements.ts";
-import type { Timeline } from "../history_report.ts";
+import type { Timeline } from "../../history/timeline.ts";
 import {
   blockedText,
   chooseScrollOffset,

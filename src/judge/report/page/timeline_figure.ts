@@ -3,7 +3,7 @@
 import { plural } from "../../../base/plural.ts";
 import { collapsibleTable, dataTable } from "../../../report/page/chart.ts";
 import { h, whenLaidOut } from "../../../report/page/elements.ts";
-import type { Timeline } from "../history_report.ts";
+import type { Timeline } from "../../history/timeline.ts";
 import { drawTimeline, withNoun } from "./timeline_drawing.ts";
 
 /** The keys that move the selection, each with the operation that it selects. */

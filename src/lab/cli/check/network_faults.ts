@@ -2,7 +2,7 @@
 
 import { type Address, isPrivate, wildcardHostFor } from "../../../base/address.ts";
 import { nameList } from "../../../cli/quote.ts";
-import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../../codec/tuples.ts";
 import { isHostName, PRIVATE_RULE } from "../../../net/named_hosts.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { NetworkPath, PathOutcome, Transport } from "../../protocol/messages.ts";

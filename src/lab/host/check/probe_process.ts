@@ -6,8 +6,8 @@
 import type { Millis } from "../../../base/process.ts";
 import type { DatagramCipher } from "../../../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../../codec/tuples.ts";
 import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram.ts";
-import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
 import { refuseOverlap } from "../../../net/overlapping_bind.ts";
 import { isIPv6, resolveHost } from "../../../net/resolve.ts";
 import { pause } from "../../../os/pause.ts";

@@ -10,8 +10,9 @@ import type { Address } from "../../../base/address.ts";
 import { DURABLE_ORDER } from "../../../base/order_traits.ts";
 import type { Millis } from "../../../base/process.ts";
 import { choosePathHints, replyToProbe } from "../../../multicast/host/datagram_paths.ts";
-import type { GroupStats, GroupTraffic } from "../../../multicast/host/group_traffic.ts";
+import type { GroupTraffic } from "../../../multicast/host/group_traffic.ts";
 import { hashNames } from "../../../multicast/protocol/discovery/list_hash.ts";
+import type { GroupStats } from "../../../multicast/protocol/views/group_stats.ts";
 import { GroupNetwork, type GroupReceiver } from "../../../multicast/wire/group_network.ts";
 import { isPartDatagram, MessageParts } from "../../../multicast/wire/message_parts.ts";
 import { LivenessMonitor } from "../../../multicast/host/liveness.ts";
@@ -59,8 +60,6 @@ import {
 import { isBackupRequest, serveBackup } from "../backup/backup_server.ts";
 import { handleAdminRequest } from "./admin_requests.ts";
 import { FetchClient, isFetchRequest, serveRequests } from "./fetch_connections.ts";
-
-export { MAX_ROSTER_SIZE } from "../../protocol/durable/roster.ts";
 
 /** The operator is warned once fetches have been failing for this long. */
 const FETCH_WARNING_MS: Millis = 1000;

@@ -16,8 +16,6 @@ import { type DirectoryContents, lockDirectory, verifyDirectory } from "./direct
 import { SnapshotFiles } from "./snapshot_files.ts";
 import { describeDamage, toStorageError } from "./storage_errors.ts";
 
-export { UNFINISHED_RESTORE_DAMAGE };
-
 const MEMBER_FILE_PATTERN =
   /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted|commit)-.+)$/;
 

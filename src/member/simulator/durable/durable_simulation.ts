@@ -16,8 +16,6 @@ import type { DurableCounts, DurableSimulationOptions } from "./durable_options.
 import { DurableWorld } from "./durable_world.ts";
 import { type Resumption, ResumptionMonitor } from "./resumption_monitor.ts";
 
-export { DURABLE_COVERAGE_POINTS } from "../../protocol/durable/coverage.ts";
-
 /** The description of each cost. */
 export const DURABLE_COSTS = {
   majority: "time from healing until a bare majority delivered a message, in seconds",

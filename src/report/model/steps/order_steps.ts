@@ -3,8 +3,8 @@
  * faults. Doesn't use the DOM.
  */
 
+import { MULTICAST, RECEIVE } from "../../../history/journal.ts";
 import { isPropertyRequired } from "../../checked_properties.ts";
-import { MULTICAST, RECEIVE } from "../../event_columns.ts";
 import type { ReportedVerdict, ReportedView } from "../../report_data.ts";
 import type { Axis } from "../axis.ts";
 import { NONE } from "../event_index.ts";

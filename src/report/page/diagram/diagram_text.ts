@@ -6,8 +6,8 @@
 import { formatInteger } from "../../../base/plural.ts";
 import { propertyTitle } from "../../../base/property_title.ts";
 import { sumBy } from "../../../base/sum.ts";
+import { DELIVER, MULTICAST } from "../../../history/journal.ts";
 import { isPropertyRequired } from "../../checked_properties.ts";
-import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";
 import {
   describeCones,

@@ -1,6 +1,6 @@
 /** The legend of the diagram. It lists only the symbols that occur in the run. */
 
-import { DELIVER, MULTICAST, RECEIVE } from "../../event_columns.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../../history/journal.ts";
 import { NONE } from "../../model/event_index.ts";
 import { EXTENT_SUFFIX } from "../../model/event_text.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";

@@ -1,6 +1,6 @@
 /** Paints the names and Lamport timestamps of messages above their events, where there is room. */
 
-import { DELIVER, MULTICAST } from "../../event_columns.ts";
+import { DELIVER, MULTICAST } from "../../../history/journal.ts";
 import { findLabelPosition, type PixelRange } from "../../model/lane_layout.ts";
 import { timestampOf } from "../../model/timestamps.ts";
 import { FONT_SIZE_PX, isDimmed, type RenderFrame, xScale } from "./frame.ts";

@@ -4,7 +4,7 @@
  * are too many to tell apart, a silhouette shows their density.
  */
 
-import { DELIVER, MULTICAST, RECEIVE } from "../../event_columns.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../../history/journal.ts";
 import { NONE } from "../../model/event_index.ts";
 import {
   DIM_OPACITY,

@@ -4,7 +4,7 @@
  * exclamation mark.
  */
 
-import { RECEIVE } from "../../event_columns.ts";
+import { RECEIVE } from "../../../history/journal.ts";
 import { FUTURE, PAST } from "../../model/causal_cones.ts";
 import { FONT_SIZE_PX, type RenderFrame, xScale } from "./frame.ts";
 import { barGeometry } from "./paint_hold_backs.ts";

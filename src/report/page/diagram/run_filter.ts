@@ -5,7 +5,7 @@
 
 import { formatInteger } from "../../../base/plural.ts";
 import { sumBy } from "../../../base/sum.ts";
-import { MULTICAST } from "../../event_columns.ts";
+import { MULTICAST } from "../../../history/journal.ts";
 import { NONE } from "../../model/event_index.ts";
 import { chooseExcerpt, type Excerpt } from "../../model/excerpt.ts";
 import { countFaultRows } from "../../model/fault_bands.ts";

@@ -1,7 +1,7 @@
 /** Builds a test's scenario from its command, its `--scenario` or its `--assignment`. */
 
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
-import { commandScenario, onOneHost, type Scenario } from "../../host/sockets/socket_run_host.ts";
+import { commandScenario, onOneHost, type Scenario } from "../../protocol/sockets/scenario.ts";
 import { givenOptions, type TestFlags, type TestSpec } from "../test_options.ts";
 import { checkCommandExists, checkTest, resolveTestSize } from "../test_settings.ts";
 import { ASSIGNMENT_SCENARIOS } from "./assignments.ts";

@@ -18,20 +18,19 @@ import { JsonValue } from "../../../cli/config_files/json_value.ts";
 import { nameList, quote } from "../../../cli/quote.ts";
 import { readTextFile, withErrorLocation } from "../../../os/files.ts";
 import { rejectShellOperators, shellSplit } from "../../../os/shell_quote.ts";
+import { describeInvalidHosts, MAX_HOSTS } from "../../protocol/sockets/addresses.ts";
 import {
   BUILT_IN_KEYS,
   createScenario,
-  describeInvalidHosts,
   instantiate,
   type LogSource,
-  MAX_HOSTS,
   numberedNames,
   type ProgramSpec,
   type Readiness,
   type Role,
   type Scenario,
   type ScenarioFile,
-} from "../../host/sockets/socket_run_host.ts";
+} from "../../protocol/sockets/scenario.ts";
 import {
   givenOptions,
   isGiven,

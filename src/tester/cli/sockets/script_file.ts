@@ -8,13 +8,12 @@ import { withErrorLocation } from "../../../os/files.ts";
 import { parseDuration } from "../../../os/parse_quantity.ts";
 import {
   BUILT_IN_KEYS,
-  type CheckStep,
   type Copy,
   listCopies,
   PLACEHOLDER,
   type Role,
-  type Step,
-} from "../../host/sockets/socket_run_host.ts";
+} from "../../protocol/sockets/scenario.ts";
+import type { CheckStep, Step } from "../../protocol/sockets/script.ts";
 
 /** A terminal holds 4,095 bytes of a line, and a character takes up to three. */
 const MAX_LINE_LENGTH = 1000;

@@ -11,11 +11,11 @@ import { CommandError } from "../../../os/find_command.ts";
 import { countEntries, selectText } from "../../checkers/sockets/host_logs.ts";
 import {
   executeSocketRun,
-  type Scenario,
   type SocketRunResult,
   type SocketRunSettings,
 } from "../../host/sockets/socket_run_host.ts";
 import { VirtualNetwork } from "../../host/sockets/virtual_network.ts";
+import type { Scenario } from "../../protocol/sockets/scenario.ts";
 import type { Driver, Runner, RunObservers, RunWriter } from "../checked_run.ts";
 import type { Submission } from "../roster.ts";
 import { comparesLogs, DEFAULTS, type TestOptions, type TestSpec } from "../test_options.ts";

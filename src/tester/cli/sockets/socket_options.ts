@@ -1,7 +1,7 @@
 /** Rejects the options that `sockets` can't honour, before any program is started. */
 
 import { UsageError } from "../../../cli/exit_codes.ts";
-import { MAX_HOSTS } from "../../host/sockets/socket_run_host.ts";
+import { MAX_HOSTS } from "../../protocol/sockets/addresses.ts";
 import { comparesLogs, hasScenario, type TestSpec } from "../test_options.ts";
 
 /** @throws {UsageError} The message names the option. */

@@ -19,8 +19,8 @@ import {
   type SocketClaims,
 } from "../../checkers/sockets/host_logs.ts";
 import { joinHints, listUnknownAddresses } from "../../checkers/sockets/socket_advice.ts";
+import type { Finding } from "../../history/run_history.ts";
 import type { SocketRunResult, SocketRunSettings } from "../../host/sockets/socket_run_host.ts";
-import type { Finding } from "../../host/test_run_host.ts";
 import type { StderrExcerpt } from "../../host/transcript.ts";
 import {
   describeFaultCounts,

@@ -23,10 +23,6 @@ import { type OutputStream, type ProcessListener, SocketProcess } from "./socket
 import { type NetworkSettings, VirtualNetwork } from "./virtual_network.ts";
 import { WorkingFolders } from "./working_folders.ts";
 
-export { describeInvalidHosts, MAX_HOSTS } from "../../protocol/sockets/addresses.ts";
-export * from "../../protocol/sockets/scenario.ts";
-export type * from "../../protocol/sockets/script.ts";
-
 export interface SocketRunSettings extends RunRules {
   readonly scenario: Scenario;
   /** The programs' folder, of which each host gets a copy. */
