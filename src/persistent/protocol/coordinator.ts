@@ -232,7 +232,7 @@ export class Coordinator {
 
   /** The number of messages acknowledged since the start, counted once per member. */
   get deliveredCount(): number {
-    return this.#links.deliveredCount;
+    return this.#roster.deliveredCount;
   }
 
   /** Returns all members, sorted by ID. */

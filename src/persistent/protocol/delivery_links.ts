@@ -42,7 +42,6 @@ export class DeliveryLinks {
    */
   #lateLinks: LateLink[] = [];
   #retryAt: Millis = Infinity;
-  #deliveredCount = 0;
   /** The store name that was sent on the open connections. */
   #store: string;
 
@@ -54,11 +53,6 @@ export class DeliveryLinks {
   /** When `retry` must be called next. */
   get deadline(): Millis {
     return this.#retryAt;
-  }
-
-  /** The number of acknowledged messages, counted once per member. */
-  get deliveredCount(): number {
-    return this.#deliveredCount;
   }
 
   /** Returns the members that have an open connection. */
@@ -88,6 +82,8 @@ export class DeliveryLinks {
       outbox.closeLink(link, "invalid");
       this.#retryLater(member, now);
     } else {
+      // What a member has logged before its first connection, an earlier coordinator has delivered.
+      if (member.hasSentHeartbeat) roster.countDelivered(member, loggedUpTo);
       member.cursor = Math.max(member.cursor, loggedUpTo);
       member.link = makeLink(link, session, member.cursor);
       this.#membersByLink.set(link, member);
@@ -133,7 +129,7 @@ export class DeliveryLinks {
 
   /** See {@linkcode Coordinator.acknowledged}. */
   acknowledged(link: number, seq: number, now: Millis): void {
-    const { liveness, pushScheduler } = this.#context;
+    const { roster, liveness, pushScheduler } = this.#context;
     const member = this.#membersByLink.get(link);
     if (member === undefined) return; // The connection has closed in the meantime.
     // Acknowledgements from an old session don't apply to the current one.
@@ -144,7 +140,7 @@ export class DeliveryLinks {
       return;
     }
     if (!isCurrent) return;
-    this.#deliveredCount += Math.max(0, seq - member.cursor);
+    roster.countDelivered(member, seq);
     member.cursor = Math.max(member.cursor, seq);
     if (member.link!.sentUpTo < pushScheduler.lastSeq) pushScheduler.wake(member);
     liveness.recordHeartbeat(member, liveness.readClock(now));

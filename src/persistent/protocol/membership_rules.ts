@@ -164,6 +164,7 @@ export class MembershipRules {
       case "disconnect": {
         const member = this.#roster.get(request.id)!;
         if (isFinalAcknowledgement(request)) {
+          this.#roster.countDelivered(member, request.position.logged);
           this.#roster.save(member, { cursor: Math.max(member.cursor, request.position.logged) });
         } else {
           this.#roster.save(member, { state: "offline", offlineSince: now });

@@ -36,6 +36,8 @@ export class Member implements Progress {
   suspectedSince: Millis | null;
   /** Whether the member has sent a heartbeat since the coordinator started. */
   hasSentHeartbeat = false;
+  /** The last message counted as delivered. Ahead of `cursor` until a batch has committed. */
+  countedUpTo = 0;
   /** Whether the member's process is known to have exited. */
   hasExited = false;
   link: DeliveryLink | null = null;
@@ -76,6 +78,7 @@ export class Roster {
   /** The previous state of the members that the open batch has changed. */
   readonly #undoRecords = new Map<Member, UndoRecord>();
   #size = 0;
+  #deliveredCount = 0;
 
   constructor(log: MessageLog, now: Millis) {
     this.#log = log;
@@ -90,6 +93,11 @@ export class Roster {
     return this.#size;
   }
 
+  /** The number of acknowledged messages, counted once per member. */
+  get deliveredCount(): number {
+    return this.#deliveredCount;
+  }
+
   /** Whether the open batch has changed any member. */
   get isChanged(): boolean {
     return this.#undoRecords.size > 0;
@@ -102,6 +110,13 @@ export class Roster {
 
   get(id: MemberId): Member | undefined {
     return this.#members.get(id);
+  }
+
+  /** Counts a member's messages up to `seq` as delivered. Call it before moving the cursor. */
+  countDelivered(member: Member, seq: number): void {
+    const countedUpTo = Math.max(member.countedUpTo, member.cursor);
+    member.countedUpTo = Math.max(countedUpTo, seq);
+    this.#deliveredCount += member.countedUpTo - countedUpTo;
   }
 
   /** Starts a session for a new or existing member. This counts as a heartbeat. */

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { portInUse, type Program } from "../../cli/processes.ts";
-import { refuses, startHere } from "../../cli/run_here.ts";
+import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -132,6 +132,19 @@ ioTest("a coordinator and its participants show what is stored", async () => {
     "mpcomm_coordinator_stored_messages_total": 1,
     "mpcomm_coordinator_store_failing": 0,
   });
+});
+
+ioTest("a coordinator counts the deliveries to participants that quit at once", async () => {
+  const words = ["--listen", "127.0.0.1:0", "--td", "60", "--store", ":memory:", ...SERVED];
+  await using coordinator = startHere(["coordinator", ...words]);
+  const { address } = await coordinator.event("listening");
+  using folder = new TemporaryFolder();
+  const member = ["--id", "a", "--log", `${folder}/a.log`, "--coordinator", String(address)];
+  for (let run = 0; run < 5; run++) {
+    await runHere(["participant", ...member, "--exec", "join; msend hi; quit"]);
+  }
+  const logged = (await Deno.readTextFile(`${folder}/a.log`)).match(/\bhi$/gm);
+  await assertShows(coordinator, { "mpcomm_coordinator_delivered_messages_total": logged!.length });
 });
 
 ioTest("a node of a ring shows who has the lock", async () => {

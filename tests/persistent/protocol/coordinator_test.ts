@@ -538,6 +538,26 @@ Deno.test("an acknowledgement that goes back changes nothing", () => {
   assert.equal(host.coordinator.deliveredCount, 3);
 });
 
+Deno.test("a message whose acknowledgement was lost counts as delivered on reconnection", () => {
+  const { host, link } = withA();
+  for (let i = 0; i < 3; i++) host.send("A", "m");
+  host.acknowledge(link, 1);
+  host.drop(link);
+  const second = host.open("A", 2);
+  assert.equal(host.coordinator.deliveredCount, 2);
+  host.acknowledge(second, 3);
+  assert.equal(host.coordinator.deliveredCount, 3);
+});
+
+Deno.test("a restarted coordinator doesn't count what was delivered before its start", () => {
+  const { host, link } = withA();
+  for (let i = 0; i < 3; i++) host.send("A", "m");
+  host.acknowledge(link, 2);
+  host.restart();
+  host.acknowledge(host.open("A", 2), 3);
+  assert.equal(host.coordinator.deliveredCount, 1);
+});
+
 Deno.test("a member that is silent for an hour is marked offline", () => {
   const host = new CoordinatorHost();
   host.drop(host.join("A"));
@@ -912,6 +932,14 @@ Deno.test("a final acknowledgement is stored, and doesn't restart td", () => {
   host.grant({ ...request, position: { ...position, logged: 0, at: undefined } });
   host.restart();
   assert.deepEqual([member().backlog, member().offlineMs], [1, 500]);
+});
+
+Deno.test("a final acknowledgement counts as a delivery, once", () => {
+  const { host, request, position } = withUnacknowledged();
+  host.grant(request);
+  host.grant({ ...request, position });
+  host.grant({ ...request, position });
+  assert.equal(host.coordinator.deliveredCount, 1);
 });
 
 Deno.test("a final acknowledgement needs an ended session, and a log of this store", () => {
