@@ -41,7 +41,8 @@ export async function runMemberRecover(
     group: group.groupId,
     position: member.position,
     nextPosition: group.nextPosition,
-    learners: others,
+    nonVoters: others,
+    learners: others, // The released name of `nonVoters`.
   });
   const lines = [
     `Recovered ${path} as the new group ${group.groupId}, with the messages up to position ` +

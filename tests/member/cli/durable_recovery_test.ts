@@ -91,7 +91,8 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   const [warning, recovered] = events;
   assert.match(warning.reason as string, /up to position 2; any .* will be lost/);
   assert.notEqual(recovered.group, ofA.group);
-  assert.deepEqual(recovered.learners, ["b", "c", "d"]);
+  assert.deepEqual(recovered.nonVoters, ["b", "c", "d"]);
+  assert.deepEqual(recovered.learners, recovered.nonVoters);
 
   // The old directory of b has no part in the new group.
   const outdated = group.start("b");
