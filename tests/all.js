@@ -483,6 +483,7 @@ import "./playground/worker/persistent_run_test.ts";
 import "./playground/worker/ring_run_test.ts";
 import "./power_cut_test.ts";
 import "./released/durable_test.ts";
+import "./released/passphrase_test.ts";
 import "./released/persistent_test.ts";
 import "./released/protocol_anchors_test.ts";
 import "./report/html_report_test.ts";

@@ -30,12 +30,7 @@ testWith("POSIX files")(
   },
 );
 
-ioTest("the same passphrase makes the same secret, however it is spaced", async () => {
-  const typed = ["grüner Hafen singt im Regen\n", " grüner  Hafen singt im Regen \r\n"];
-  const made: string[] = [];
-  for (const line of typed) made.push((await runHere(["secret", "--passphrase"], line)).stdout);
-  assert.equal(made[0], "mpcomm-secret-1-" + made[0]!.slice(16));
-  assert.equal(made[0], made[1]);
+ioTest("a short passphrase is refused", async () => {
   const { code, stderr } = await runHere(["secret", "--passphrase"], "too short\n");
   assert.equal(code, 2);
   assert.match(stderr, /^mpcomm secret: a passphrase needs at least 16 characters.*\n$/);
