@@ -38,9 +38,6 @@ export interface Result {
 /** A figure that every system has. */
 export type Figure = "perSecond" | "p50Us" | "p99Us";
 
-/** `failed`: the reason is on stderr; `skipped`: it makes no sense with this setup. */
-export type Outcome = Result | "failed" | "skipped";
-
 /** What cpg_bench and SequencerBench print. */
 export interface MemberResult {
   readonly node: number;

@@ -16,8 +16,14 @@ import { Workspace } from "../against/workspace.ts";
 import { type Course, MIN_GAP_MS } from "../peers/crash/measurement.ts";
 import { mpcomm as mpcommWithLogs } from "../peers/crash/mpcomm.ts";
 import { play } from "../peers/crash/play.ts";
-import { MEMBERS } from "../peers/distance/lab.ts";
-import { ENDLESS, runMpcomm, runTcp, slowest, startRegions } from "../peers/distance/systems.ts";
+import {
+  ENDLESS,
+  MEMBERS,
+  runMpcomm,
+  runTcp,
+  slowest,
+  startRegions,
+} from "../peers/distance/systems.ts";
 import { LOCALHOST } from "../peers/host.ts";
 import { launcherOf } from "../peers/launcher.ts";
 import { LARGEST_WINDOWS, startCorosync } from "../peers/machines/corosync.ts";
@@ -128,10 +134,7 @@ const REPEATED = {
   "durable": { system: "mpcomm", title: "mpcomm", measure: durablePuts },
 } as const satisfies Readonly<Record<string, Experiment>>;
 
-/**
- * All experiments. Where `distance.ts` and `side_by_side.ts` find one configuration of a system
- * several times faster than the other, only that one runs.
- */
+/** All experiments. Each of the other systems runs in its fastest configuration. */
 export const EXPERIMENTS = {
   ...REPEATED,
   "regions-64-release": ofRelease(REPEATED["regions-64"]),

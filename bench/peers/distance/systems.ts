@@ -3,39 +3,24 @@
 import { fileURLToPath } from "node:url";
 import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
 import { regionOf } from "../../../src/net/emulation/topology.ts";
-import { permanentlyLost, type RunSummary } from "../../../src/report/run_event.ts";
-import { LARGEST_WINDOWS, startCorosync } from "../machines/corosync.ts";
+import {
+  permanentlyLost,
+  promisedProperties,
+  type RunSummary,
+} from "../../../src/report/run_event.ts";
 import type { Group, Load } from "../machines/group.ts";
-import { DEFAULT_BUNDLE_BYTES, PACKET_BUNDLE_BYTES, startJgroups } from "../machines/jgroups.ts";
-import { FOLDER, Machines } from "../machines/machines.ts";
+import { Machines } from "../machines/machines.ts";
 import { type PeerSetup, startPeers } from "../machines/mpcomm.ts";
-import { within } from "../measurement.ts";
+import { complain } from "../output.ts";
 import { linesOf } from "../persistent/lines.ts";
-import { judged, MEMBERS } from "./lab.ts";
 
-/** A system in one of the ways in which it can be set up. */
-export interface Contender {
-  readonly system: "tcp" | "mpcomm" | "corosync" | "jgroups";
-  readonly title: string;
-  /** Messages a second at the slowest member, if all multicast as fast as they may. */
-  readonly rate: (machines: Machines, folder: string, load: Load) => Promise<number>;
-}
+/** The size of a group between regions. */
+export const MEMBERS = 3;
 
 /** What `tcp_member.ts` prints. */
 interface TcpReport {
   readonly bytes: number;
   readonly perSecond: number;
-}
-
-const SECONDS = 12;
-const FAILURE_TIMEOUT_MS = 120_000;
-
-/** The rate of a group on machines as far apart as the first regions of `aws-2020`. */
-export async function rateOf({ rate }: Contender, payloadBytes: number): Promise<number> {
-  const folder = await Deno.makeTempDir({ dir: FOLDER });
-  await using machines = await startRegions(folder);
-  const load = { members: MEMBERS, payloadBytes, seconds: SECONDS, intervalMs: 0 };
-  return await within(FAILURE_TIMEOUT_MS, rate(machines, folder, load));
 }
 
 /**
@@ -51,38 +36,8 @@ export function startRegions(folder: string, lossRate = 0): Promise<Machines> {
   });
 }
 
-/** All of them. */
-export const CONTENDERS: readonly Contender[] = [
-  { system: "tcp", title: "plain TCP, no total order", rate: tcpRate },
-  {
-    system: "mpcomm",
-    title: "mpcomm, lamport",
-    rate: mpcommRate,
-  },
-  {
-    system: "corosync",
-    title: "corosync, defaults",
-    rate: async (...group) => slowest(await startCorosync(...group)),
-  },
-  {
-    system: "corosync",
-    title: "corosync, largest windows",
-    rate: async (...group) => slowest(await startCorosync(...group, { totem: LARGEST_WINDOWS })),
-  },
-  ...[PACKET_BUNDLE_BYTES, DEFAULT_BUNDLE_BYTES].map((bundleBytes): Contender => ({
-    system: "jgroups",
-    title: `JGroups, bundles of ${bundleBytes} B`,
-    rate: async (...group) => slowest(await startJgroups(...group, { bundleBytes })),
-  })),
-];
-
 /** More than anybody can multicast in that time. */
 export const ENDLESS = 2_000_000;
-
-async function mpcommRate(machines: Machines, _folder: string, load: Load): Promise<number> {
-  const { deliveredPerSecond } = await runMpcomm(machines, load);
-  return deliveredPerSecond ?? NaN;
-}
 
 /**
  * A run of `mpcomm compare` that is cut off after the time.
@@ -107,8 +62,18 @@ export async function runMpcomm(
   return event;
 }
 
-async function tcpRate(machines: Machines, _folder: string, load: Load): Promise<number> {
-  return Math.min(...await runTcp(machines, load, load.members));
+/**
+ * Returns a run if it kept its promises, as far as that can be said when it was cut off; says on
+ * stderr what kept it from being faster.
+ *
+ * @throws {Error} if it didn't keep them.
+ */
+function judged(event: RunSummary): RunSummary {
+  const { paths, slowest, busyRates, overflowed } = event;
+  complain(`  ${JSON.stringify({ paths, slowest, busyRates, overflowed })}`);
+  const violated = promisedProperties(event).find((name) => event.properties[name] === "violated");
+  if (violated !== undefined) throw new Error(`${violated} was violated`);
+  return event;
 }
 
 /**

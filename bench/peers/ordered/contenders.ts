@@ -4,7 +4,7 @@ import { selfCommand } from "../../../src/os/self_command.ts";
 import type { RunSummary } from "../../../src/report/run_event.ts";
 import type { Launcher } from "../launcher.ts";
 import { type Cluster, reportOf, startDaemons } from "../machines/corosync.ts";
-import { PACKET_BUNDLE_BYTES, startMembers } from "../machines/jgroups.ts";
+import { startMembers } from "../machines/jgroups.ts";
 import { startPeers } from "../machines/mpcomm.ts";
 import { combine, type MemberResult, peakKiB } from "../measurement.ts";
 import { loadOptions, resultOf } from "../mpcomm.ts";
@@ -17,8 +17,6 @@ import type { Contender } from "./course.ts";
  */
 export function corosync(options: Pick<Cluster, "keyFile" | "totem"> = {}): Contender {
   return {
-    system: "corosync",
-    setup: "normal priority",
     async start(machines, folder, members) {
       const cluster = { ...options, priority: "normal" } as const;
       const { client, daemons } = await startDaemons(machines, folder, members, cluster);
@@ -39,10 +37,7 @@ export function corosync(options: Pick<Cluster, "keyFile" | "totem"> = {}): Cont
  */
 export function jgroups(bundleBytes: number): Contender {
   return {
-    system: "JGroups",
-    setup: `bundles of ${bundleBytes} B`,
     // Latency is measured without bundling, so once is enough.
-    skips: ({ of }) => of === "latency" && bundleBytes !== PACKET_BUNDLE_BYTES,
     async start(machines, folder, members) {
       const oneMessageEach = [members, 1, 64, 0];
       const group = await startMembers(machines, folder, members, oneMessageEach, { bundleBytes });
@@ -73,10 +68,7 @@ export function mpcomm(
 ): Contender {
   const commonOptions = secretFile === undefined ? [] : ["--secret-file", secretFile];
   return {
-    system: "mpcomm",
-    setup: order,
     // A lone sender would be the sequencer itself, whose messages have a shorter way.
-    skips: ({ senders, members }) => order === "sequencer" && senders < members,
     async start(machines, _folder, members) {
       const { peers, compare } = await startPeers(machines, members, { commonOptions, launch });
       return async (measurement) => {

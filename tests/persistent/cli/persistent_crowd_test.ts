@@ -4,7 +4,6 @@ import { testWith } from "../../requirements.ts";
 import { Receiver } from "../host/receiver.ts";
 import { PersistentGroup, runCommands } from "./persistent_group.ts";
 
-// bench/persistent_crowd.ts measures the speed.
 testWith("POSIX signals")(
   "of 50 participants one is stopped and one dead: all others get everything",
   async () => {
