@@ -2,7 +2,7 @@
 
 import config from "../../deno.json" with { type: "json" };
 
-/** The version in deno.json, such as `0.1.0`. */
+/** The version in deno.json, such as `0.2.0`. */
 export const VERSION: string = config.version;
 
 /**
@@ -21,11 +21,11 @@ export const COMMIT_DATE: string = DATE_PATTERN.exec(COMMIT_STAMP)?.[0] ?? "";
 
 const COMMIT = COMMIT_STAMP.replace(DATE_PATTERN, "").trimStart();
 
-/** The version and commit for reports and logs, such as `0.1.0 (commit 0123456789ab)`. */
+/** The version and commit for reports and logs, such as `0.2.0 (commit 0123456789ab)`. */
 export const BUILD_DESCRIPTION: string = withNotes(VERSION, [describeCommit(COMMIT)]);
 
 /**
- * The version and commit as one token, such as `0.1.0+0123456789ab`. It identifies the build in
+ * The version and commit as one token, such as `0.2.0+0123456789ab`. It identifies the build in
  * which a seed reproduces its run.
  */
 export const SEED_VERSION: string = [VERSION, COMMIT.startsWith("@") ? "source" : COMMIT]

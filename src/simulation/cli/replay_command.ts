@@ -15,7 +15,7 @@ import type { FinishedRun } from "./finished_run.ts";
 /** The parser of `--seed-from`, which carries the version. */
 export const seedFromOption = maybe(
   "--seed-from",
-  valueParser({ metavar: "VERSION", example: "0.1.0", parse: parseVersion, format: String }),
+  valueParser({ metavar: "VERSION", example: "0.2.0", parse: parseVersion, format: String }),
   "The version of mpcomm that printed the seed, as given in replay commands; another version " +
     "warns that the seed may produce a different run",
 );
