@@ -48,7 +48,6 @@ export const NOT_RUN: readonly Exception[] = [
   { start: "npx -y deno@2.9.6 task release", reason: "tests/scripts/release_test.ts makes it" },
   { start: "deno install -g", reason: "tests/scripts/deno_install_test.ts types it" },
   { start: "deno task bench:against", reason: "it is a benchmark, and takes minutes" },
-  { start: "deno task mutate", reason: "it takes minutes; mutate_test.ts tests the script" },
   {
     start: "mpcomm lab --inventory",
     reason: "it takes hosts to log in to: tests/cloud/lab_inventory_test.ts has some",
@@ -69,12 +68,6 @@ export const NOT_RUN: readonly Exception[] = [
 
 /** Blocks of text that are neither a file nor what a command prints. */
 export const ILLUSTRATIONS: readonly Exception[] = [
-  { start: "comparison server   ", reason: "docs/wire/control.md: who says what to whom in a run" },
-  { start: "coordinator      ", reason: "docs/wire/persistent.md: the same of a delivery" },
-  {
-    start: "hash = chain = SHA-256",
-    reason: "docs/wire/closed-groups.md: how a sealed connection begins",
-  },
   { start: "# store 66d8c408", reason: "docs/reference/stored-data.md: what a log looks like" },
   { start: "ben multicast ben:1", reason: "docs/trace.md: traced_process_test.ts has this scene" },
 ];

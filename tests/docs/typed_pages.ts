@@ -26,8 +26,8 @@ const SKIPPED = new Set([".git", "dist", "node_modules"]);
 
 /** The shares, and which of all `PAGE#HEADING` belong to each. */
 export const SHARES: Readonly<Record<string, RegExp>> = {
-  lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: )/,
-  options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
+  lesson: /^docs\/(?:lesson\/handout|teaching)\.md#/,
+  options: /^docs\/lesson\/options\.md#/,
   tester:
     /^docs\/(?:test|sockets|workloads|maelstrom|lesson\/exercise|reference\/(?:histories|run-logs))\.md#/,
   operation:

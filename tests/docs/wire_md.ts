@@ -16,6 +16,7 @@ import closedGroupVectors from "./vectors/closed-groups.txt" with { type: "text"
 import gossipVectors from "./vectors/gossip.txt" with { type: "text" };
 import multicastVectors from "./vectors/multicast.txt" with { type: "text" };
 import persistentVectors from "./vectors/persistent.txt" with { type: "text" };
+import programVectors from "./vectors/programs.txt" with { type: "text" };
 import tokenRingVectors from "./vectors/token-ring.txt" with { type: "text" };
 import viewVectors from "./vectors/views.txt" with { type: "text" };
 
@@ -40,6 +41,7 @@ const VECTORS = [
   gossipVectors,
   multicastVectors,
   persistentVectors,
+  programVectors,
   tokenRingVectors,
   viewVectors,
 ].join("\n");
