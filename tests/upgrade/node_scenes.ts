@@ -3,7 +3,12 @@
 import { Chats, inViewOf, linesOf } from "../chat/cli/chats.ts";
 import { Gossips, heardBy, upOf } from "../gossip/cli/gossips.ts";
 import { poll } from "../waiter.ts";
-import { assertExactlyOnce, assertTotalOrder, findMissing } from "./delivery_checks.ts";
+import {
+  assertExactlyOnce,
+  assertTotalOrder,
+  findMissing,
+  type ProcessHistory,
+} from "./delivery_checks.ts";
 import { MessageLoad } from "./message_load.ts";
 import { rollingUpgrade, startAll, type Upgrade } from "./rolling_upgrade.ts";
 
@@ -45,13 +50,24 @@ export async function upgradeGossip(upgrade: Upgrade): Promise<void> {
     };
   });
   await startAll(load.services);
-  await rollingUpgrade(upgrade, load.services, () => load.makeProgress());
+  await rollingUpgrade(upgrade, load.services, async () => {
+    // A restarted node is up as much as a second before anti-entropy brings it the earlier rumors.
+    await untilConverged(() =>
+      load.histories.map(({ name, acknowledged, delivered, isRunning }) => (
+        { name, acknowledged: isRunning ? 0 : acknowledged, delivered, isRunning }
+      ))
+    );
+    return await load.makeProgress();
+  });
   await load.finish();
-  // Anti-entropy may still be supplying earlier rumors.
+  await untilConverged(() => load.histories);
+  assertExactlyOnce(load.histories);
+}
+
+async function untilConverged(histories: () => readonly ProcessHistory[]): Promise<void> {
   await poll(
-    () => `convergence: ${findMissing(load.histories)}`,
-    () => findMissing(load.histories) === null,
+    () => `convergence: ${findMissing(histories())}`,
+    () => findMissing(histories()) === null,
     100,
   );
-  assertExactlyOnce(load.histories);
 }
