@@ -10,7 +10,7 @@ import { missing } from "../peers/measurement.ts";
 import { CommandError, type Workspace } from "./workspace.ts";
 
 /** The commit of the last release. */
-export const LAST_RELEASE = "86a36e452";
+export const LAST_RELEASE = "7c652b424";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 

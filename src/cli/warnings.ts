@@ -10,7 +10,6 @@ import {
 } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
 import type { Refusal, Refusals } from "../codec/refusals.ts";
-import type { Authenticator } from "../net/authenticator.ts";
 import { type AddressSettings, advertisedAddress } from "../net/bind.ts";
 import {
   externalHosts,
@@ -134,19 +133,6 @@ export async function warnAboutLoopbackMembers(
       `registered: use --manager ${
         formatAddress({ host: suggestedHost, port: manager.port })
       } there${isPrivate(suggestedHost) ? ", or on a cloud VM the manager's public address" : ""}`,
-  );
-}
-
-/** Warns if a group without a secret listens on an address that other machines can reach. */
-export function warnIfExposed(
-  host: string,
-  authenticator: Authenticator,
-  terminal: Terminal,
-): void {
-  if (authenticator.cipher !== null || isLoopback(host)) return;
-  terminal.warn(
-    `anyone who can reach ${host} can take part and read the messages: close the group with ` +
-      "--secret-file",
   );
 }
 

@@ -1,25 +1,35 @@
 /** Reads and creates the secret file of a closed group. */
 
 import { fchmodSync, fstatSync } from "node:fs";
+import { dirname } from "node:path";
 import { formatSecret, parseSecret, stretchPassphrase } from "../codec/encryption/secret.ts";
+import { createDurably, replaceDurably } from "../os/durable_file.ts";
 import { readTextFile } from "../os/files.ts";
+import { makeFolders } from "../os/new_paths.ts";
 import type { GroupCipher } from "./authenticator.ts";
 import { createGroupCipher } from "./encrypted_stream.ts";
 
 const MAX_FILE_BYTES = 4096;
+const OWNER_ONLY = 0o600;
 
 /**
- * Reads a secret file.
+ * Reads a secret file, which may be a pipe, and returns the secret as text.
  *
- * @throws {Error} naming the file, if it contains no secret.
+ * @throws {Error} naming the file, if it contains no secret or isn't private.
  */
-export async function readSecretFile(path: string): Promise<GroupCipher> {
-  return createGroupCipher(await readSecretBytes(path));
-}
-
-/** Like {@linkcode readSecretFile}, but returns the secret as text, to pass to other processes. */
 export async function readSecretLine(path: string): Promise<string> {
-  return formatSecret(await readSecretBytes(path));
+  const secret = parseSecret(await readTextFile(path, MAX_FILE_BYTES));
+  if (typeof secret === "string") throw new SyntaxError(`${path}: ${secret}`);
+  // On Windows, the mode doesn't reflect access rights. The file's group may have access, because
+  // that is how systemd, and Kubernetes with fsGroup, pass a secret to a service's user.
+  const { isFile, mode } = await Deno.stat(path);
+  if (isFile && Deno.build.os !== "windows" && (mode! & 0o006) !== 0) {
+    throw new Error(
+      `${path}: every user of this machine has access to this secret: run chmod 600 on it, or ` +
+        "mount it with defaultMode 0400 in Kubernetes, or with mode 0400 in Docker",
+    );
+  }
+  return formatSecret(secret);
 }
 
 /** Creates the cipher for a secret in the text format that {@linkcode newSecret} returns. */
@@ -27,20 +37,30 @@ export function cipherFromSecretLine(line: string): GroupCipher {
   return createGroupCipher(parseSecret(line) as Uint8Array);
 }
 
-async function readSecretBytes(path: string): Promise<Uint8Array> {
-  const secret = parseSecret(await readTextFile(path, MAX_FILE_BYTES));
-  if (typeof secret !== "string") return secret;
-  throw new SyntaxError(`${path}: ${secret}`);
+/**
+ * Creates a secret file and its folders, unless the file exists. Returns whether it did.
+ *
+ * @throws {Error} from Deno.
+ */
+export function createSecretFile(path: string, line: string): boolean {
+  makeFolders(dirname(path));
+  return createDurably(path, `${line}\n`, OWNER_ONLY);
 }
 
 /**
- * Whether other users of this machine can read a file. Always false on Windows, where the file mode
- * doesn't reflect access rights.
+ * Stores a secret. If that replaces other contents, returns the path of their copy.
+ *
+ * @throws {Error} from Deno.
  */
-export async function isReadableByOthers(path: string): Promise<boolean> {
-  if (Deno.build.os === "windows") return false;
-  const { isFile, mode } = await Deno.stat(path);
-  return isFile && mode !== null && (mode & 0o077) !== 0;
+export function storeSecret(path: string, line: string): string | null {
+  if (createSecretFile(path, line)) return null;
+  const previous = Deno.readTextFileSync(path);
+  let copyPath: string | null = null;
+  for (let n = 1; copyPath === null && previous.trim() !== line; n++) {
+    if (createDurably(`${path}.saved-${n}`, previous, OWNER_ONLY)) copyPath = `${path}.saved-${n}`;
+  }
+  replaceDurably(Deno.realPathSync(path), `${line}\n`, { mode: OWNER_ONLY });
+  return copyPath;
 }
 
 /** Returns a new secret as text. It is either random or derived from a passphrase. */
@@ -54,9 +74,9 @@ export function newSecret(passphrase: string | null): string {
 /** If stdout is a file, makes it readable by its owner only, whatever mode the shell gave it. */
 export function makeStdoutPrivate(): void {
   try {
-    if (fstatSync(1).isFile()) fchmodSync(1, 0o600);
+    if (fstatSync(1).isFile()) fchmodSync(1, OWNER_ONLY);
   } catch {
     // We don't own the file, or its file system has no permissions. Commands that read the secret
-    // will warn.
+    // will refuse it.
   }
 }

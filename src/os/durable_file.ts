@@ -12,6 +12,8 @@ export interface ReplaceOptions {
   readonly isOnlyWriter?: boolean;
   /** Renames the temporary file. Override it to lock the file first. */
   readonly rename?: ((tempPath: string, path: string) => void) | undefined;
+  /** The file's permissions, before the umask applies. */
+  readonly mode?: number;
 }
 
 /**
@@ -35,19 +37,38 @@ const RENAME_RETRY_MS = 20;
 export function replaceDurably(
   path: string,
   contents: string,
-  { isOnlyWriter = false, rename = renameFile }: ReplaceOptions = {},
+  { isOnlyWriter = false, rename = renameFile, mode }: ReplaceOptions = {},
 ): void {
   const folder = dirname(path);
   const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
   const tempPath = join(folder, `.${basename(path)}${uniqueSuffix}.new`);
   try {
-    writeDurably(tempPath, contents);
+    writeDurably(tempPath, contents, mode);
     rename(tempPath, path);
   } catch (error) {
     removeTempFile(tempPath);
     throw error;
   }
   syncFolderSync(folder);
+}
+
+/**
+ * Like {@linkcode replaceDurably}, but leaves an existing file alone, even one that another process
+ * creates at the same time. Returns whether it has created the file.
+ */
+export function createDurably(path: string, contents: string, mode: number): boolean {
+  // Unlike a rename, a link fails if its name is taken.
+  const rename = (tempPath: string): void => {
+    Deno.linkSync(tempPath, path);
+    removeTempFile(tempPath);
+  };
+  try {
+    replaceDurably(path, contents, { rename, mode });
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.AlreadyExists) return false;
+    throw error;
+  }
 }
 
 /**
@@ -107,8 +128,8 @@ function isUnsyncable(error: unknown): boolean {
 }
 
 /** Writes a file in place, and syncs it, but not its folder. */
-export function writeDurably(path: string, contents: string): void {
-  using file = Deno.openSync(path, { write: true, create: true, truncate: true });
+export function writeDurably(path: string, contents: string, mode = 0o666): void {
+  using file = Deno.openSync(path, { write: true, create: true, truncate: true, mode });
   const bytes = new TextEncoder().encode(contents);
   for (let written = 0; written < bytes.length;) written += file.writeSync(bytes.subarray(written));
   syncFileSync(file, path, "all");

@@ -1,4 +1,4 @@
-/** Where mpcomm keeps its state by default. */
+/** Where mpcomm keeps its state and the user's secret by default. */
 
 import { join } from "node:path";
 
@@ -7,14 +7,23 @@ export const STATE_FOLDER_REMEDY = "Fix that, or set XDG_STATE_HOME to a writabl
 
 /** Returns the default folder for mpcomm's state, or null if the environment doesn't define one. */
 export function stateFolder(): string | null {
-  const stateHome = Deno.env.get("XDG_STATE_HOME");
-  if (stateHome) return join(stateHome, "mpcomm");
+  return userFolder("XDG_STATE_HOME", ".local/state");
+}
+
+/** Like {@linkcode stateFolder}, for the user's settings. */
+export function configFolder(): string | null {
+  return userFolder("XDG_CONFIG_HOME", ".config");
+}
+
+function userFolder(variable: string, defaultInHome: string): string | null {
+  const base = Deno.env.get(variable);
+  if (base) return join(base, "mpcomm");
   const home = Deno.env.get("HOME") || Deno.env.get("USERPROFILE");
   if (!home) return null;
   // After `sudo -E`, root would create folders in the user's home that the user can't write to.
   const isOtherUsersHome = Deno.uid() === 0 && ownerUid(home) !== 0;
   const ownHome = isOtherUsersHome ? process.getBuiltinModule("node:os").userInfo().homedir : home;
-  return join(ownHome, ".local", "state", "mpcomm");
+  return join(ownHome, defaultInHome, "mpcomm");
 }
 
 /** Returns 0 if the folder doesn't exist. */

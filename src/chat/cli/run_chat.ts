@@ -74,7 +74,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     if (event.type !== "listening") return;
     warnAboutAddress(
       event.address,
-      { name, group: groupSource, authenticator, listen },
+      { name, group: groupSource, listen },
       terminal,
     );
   });

@@ -5,7 +5,7 @@ import { isRelayed, sendToLab } from "../../cli/lab_relay.ts";
 import { untilAborted } from "../../cli/signals.ts";
 import { isInBackground, waitForLabEnter } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { explainBinding, printViewerHint, warnIfExposed } from "../../cli/warnings.ts";
+import { explainBinding, printViewerHint } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { loadReportAssets } from "../../report/cli/report_assets.ts";
 import { type PageAssets, renderLiveHtml, renderReportHtml } from "../../report/html_report.ts";
@@ -68,7 +68,6 @@ export class LivePage {
       requiresToken: authenticator.cipher !== null,
     });
     explainBinding({ listen: liveListen }, server.address, terminal);
-    if (liveListen !== undefined) warnIfExposed(liveListen.host, authenticator, terminal);
     if (authenticator.cipher !== null && !isLoopback(address.host)) {
       terminal.warn(
         "the live page isn't encrypted: others on the network can read its link, and open it",

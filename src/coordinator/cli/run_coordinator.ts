@@ -18,7 +18,6 @@ import {
   advertisedField,
   printReachability,
   warnAboutMalformed,
-  warnIfExposed,
 } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { chooseListenAddress } from "../../net/bind.ts";
@@ -96,7 +95,6 @@ export async function runCoordinator(
   try {
     const store = natsLocation === null ? options.store : formatNatsUrl(natsLocation);
     printStartup(host, store, config, options.advertise, terminal);
-    warnIfExposed(host.address.host, authenticator, terminal);
     if (!(host instanceof CoordinatorHost)) host.start();
     serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
     const quitRequested = runCommands(host, authenticator, terminal, signals.stop);

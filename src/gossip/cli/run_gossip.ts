@@ -17,7 +17,6 @@ import {
   explainBinding,
   hintIfAlone,
   warnIfBoundToLoopback,
-  warnIfExposed,
 } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { SYSTEM_CLOCK } from "../../net/emulation/link_clock.ts";
@@ -73,7 +72,6 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
       node.address,
       terminal,
     );
-    warnIfExposed(node.address.host, authenticator, terminal);
     const usesFileAddress = options.listen === undefined && options.advertise === undefined;
     if (usesFileAddress) {
       warnIfBoundToLoopback(node.address.host, selfAndPeers.self, machines, terminal);

@@ -110,7 +110,7 @@ export const labOptions = merge(
   udpOptions,
   object(
     "Closed group",
-    secretOption("any user of this machine can, or with --inventory only the lab's processes"),
+    secretOption("a new one for this run"),
   ),
   outputOptions,
 );

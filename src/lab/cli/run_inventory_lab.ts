@@ -7,7 +7,7 @@ import { formatAddress } from "../../base/address.ts";
 import { plural } from "../../base/plural.ts";
 import { EXIT_FAILURE } from "../../cli/exit_codes.ts";
 import { formatLabTerminal, RELAY_VARIABLE } from "../../cli/lab_relay.ts";
-import { loadSecretLine } from "../../cli/secret_option.ts";
+import { chooseLabSecret } from "../../cli/secret_option.ts";
 import { catchSignals, type Signals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveSocketOptions } from "../../cli/udp_option.ts";
@@ -59,7 +59,7 @@ export async function runInventoryLab(
   await checkLiveAddress(rawOptions.liveListen);
   const options = await resolveLabOptions(rawOptions, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
-  const secret = await loadSecretLine(options, terminal) ?? newSecret(null);
+  const secret = await chooseLabSecret(options) ?? newSecret(null);
   const isInteractive = await acceptsEnter(options, terminal);
   const locationPhrase = `on the ${
     plural(inventory.hosts.length, "host")

@@ -6,7 +6,7 @@
 import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { EXIT_SUCCESS, inputError } from "../../cli/exit_codes.ts";
 import { nameList } from "../../cli/quote.ts";
-import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts";
+import { chooseLabSecret, LAB_SECRET_VARIABLE, NO_SECRET } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
@@ -49,13 +49,13 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
     topology: topologyName,
   };
   const socketOptions = resolveSocketOptions(rawOptions);
-  const secret = await loadSecretLine(rawOptions, terminal);
+  const secret = await chooseLabSecret(rawOptions);
   using startListener = options.live ? new StartSignalListener() : null;
   const isInteractive = await acceptsEnter(options, terminal);
   const processes = new LabProcesses({
     ...labEnvironment(options, isInteractive, "all processes on one machine"),
     ...socketEnvironment(socketOptions),
-    ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
+    [LAB_SECRET_VARIABLE]: secret ?? NO_SECRET,
     ...(startListener === null ? {} : { [START_PORT_VARIABLE]: String(startListener.port) }),
   });
   using signals = catchSignals({ terminal, onForcedExit: () => processes.kill() });

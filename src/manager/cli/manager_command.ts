@@ -15,7 +15,7 @@ const parser = merge(
       "--listen",
       listenAddress(),
       "Where to listen (TCP); port 0 means any free port, which is printed (default: " +
-        "127.0.0.1:5678, or 0.0.0.0:5678 with a secret, and also the address of --advertise)",
+        "0.0.0.0:5678, and also the address of --advertise)",
     ),
     advertise: maybe(
       "--advertise",
@@ -51,8 +51,8 @@ export const command: Command<ManagerOptions> = {
   ],
   parser,
   examples: {
-    "manager": "for this machine; then run 'mpcomm peer' and 'mpcomm compare'",
-    "manager --listen 0.0.0.0:5678": "for processes on other machines too",
+    "manager": "then run 'mpcomm peer' and 'mpcomm compare'",
+    "manager --listen 127.0.0.1:5678": "for processes on this machine only",
     'manager --listen "[::1]:0" --json': "any port, printed as JSON",
   },
   shortHelp: {

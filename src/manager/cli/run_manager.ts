@@ -14,7 +14,6 @@ import {
   advertisedField,
   printReachability,
   warnAboutMalformed,
-  warnIfExposed,
 } from "../../cli/warnings.ts";
 import { resolveHost } from "../../net/resolve.ts";
 import { listLostGroupMembers, listMembers } from "../host/manager_client.ts";
@@ -41,8 +40,7 @@ export interface ManagerListOptions extends SecretOptions, OutputOptions {
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   const authenticator = await createAuthenticator(options, terminal);
-  const defaultHost = authenticator.cipher === null ? LOCAL_MANAGER.host : "0.0.0.0";
-  const defaultAddress = { host: defaultHost, port: LOCAL_MANAGER.port };
+  const defaultAddress = { host: "0.0.0.0", port: LOCAL_MANAGER.port };
   const listenAddress = await chooseListenAddress(options, () => defaultAddress);
   // Clients and forwarded ports may use the default address, so --advertise only adds to it. The
   // state file belongs to the address that is always bound.
@@ -72,7 +70,6 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
       );
     }
     printReachability(manager.address, terminal, options);
-    warnIfExposed(manager.address.host, authenticator, terminal);
     if (options.listen === undefined && options.advertise === undefined) {
       terminal.print(
         "Next, in other terminals: 'mpcomm peer' for each process, then 'mpcomm compare'",

@@ -264,8 +264,7 @@ export async function listMembers(
 /**
  * Returns the default listen address, with port 0. The host is the local address from which the
  * manager is reached, so that the group's other machines can reach it too. For a manager on
- * loopback it is 127.0.0.1, or 0.0.0.0 if other machines can reach that manager, and either the group
- * has a secret or the manager was given by this machine's name.
+ * loopback it is 127.0.0.1, or 0.0.0.0 if other machines can reach that manager.
  * With `retry`, this first waits until the manager replies.
  *
  * @throws {Error} with a one-line message that names the manager, if it is unreachable.
@@ -282,15 +281,13 @@ export async function defaultListenAddress(
       listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
     await retryWhileUnavailable(requestList, retry);
   }
-  const isExplicitLoopback = isLoopback(manager.host);
-  if (!isExplicitLoopback) {
+  if (!isLoopback(manager.host)) {
     const connection = await connectTcp("manager", manager, { timeoutMs, peerIsServer: true });
     const { host } = connection.local;
     connection.close();
     if (!isLoopback(host)) return { host, port: 0 };
   }
-  const listensOnAllInterfaces = (authenticator?.cipher || !isExplicitLoopback) &&
-    await findExternalHost(manager, 4) !== null;
+  const listensOnAllInterfaces = await findExternalHost(manager, 4) !== null;
   return { host: listensOnAllInterfaces ? "0.0.0.0" : "127.0.0.1", port: 0 };
 }
 

@@ -115,7 +115,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     ...streams,
     stop: signals.stop,
     onListening: (address) =>
-      warnAboutAddress(address, { name, group: groupSource, authenticator, listen }, terminal),
+      warnAboutAddress(address, { name, group: groupSource, listen }, terminal),
     onStart: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.stats),
     onEvent(event) {
       if (event.event === "view") runMarker.write();

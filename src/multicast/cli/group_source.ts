@@ -12,10 +12,8 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import {
   explainBinding,
   warnIfBoundToLoopback,
-  warnIfExposed,
   warnIfUnreachable,
 } from "../../cli/warnings.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
 import { addressSettings } from "../host/member_address.ts";
 import type { GroupSource } from "../host/named_group_host.ts";
 
@@ -67,23 +65,18 @@ export function createStaticSource(
 interface ListeningMember {
   readonly name: string;
   readonly group: GroupSource;
-  readonly authenticator: Authenticator;
   /** The value of `--listen`. */
   readonly listen: Address | undefined;
 }
 
-/**
- * Warns if a member that listens on `bound` is reachable by outsiders, or unreachable by the other
- * members.
- */
+/** Warns if the other members can't reach a member that listens on `bound`. */
 export function warnAboutAddress(
   bound: Address,
-  { name, group, authenticator, listen }: ListeningMember,
+  { name, group, listen }: ListeningMember,
   terminal: Terminal,
 ): void {
   const { host } = bound;
   explainBinding(addressSettings({ name, group, listen }), bound, terminal);
-  warnIfExposed(host, authenticator, terminal);
   if (group.kind === "static") {
     const self = group.members.find((member) => member.name === name)!;
     if (group.advertise === undefined) warnIfBoundToLoopback(host, self, group.members, terminal);

@@ -7,7 +7,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { explainBinding, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import { explainBinding, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { prepareFileRollback } from "../../os/new_paths.ts";
@@ -41,7 +41,7 @@ export async function runParticipant(
   undoOnFailure(terminal, prepareFileRollback(config.log));
   const host = await openHost(options, config, authenticator, (event) => {
     if (event.type === "listening") {
-      warnAboutAddress(event.address, options, config, authenticator, terminal);
+      warnAboutAddress(event.address, options, config, terminal);
     }
     session?.handleEvent(event);
   });
@@ -90,13 +90,11 @@ function warnAboutAddress(
   bound: Address,
   { listen, advertise }: ParticipantOptions,
   { coordinator }: ParticipantConfig,
-  authenticator: Authenticator,
   terminal: Terminal,
 ): void {
   const { host, port } = bound;
   // A command may have named another port than --listen.
   explainBinding({ listen: listen && { ...listen, port }, advertise }, bound, terminal);
-  warnIfExposed(host, authenticator, terminal);
   // A coordinator on this machine can reach any local address. It may be configured with one of
   // this machine's other addresses instead of loopback.
   const remoteCoordinator = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));

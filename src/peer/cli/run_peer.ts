@@ -15,7 +15,6 @@ import { resolveSocketOptions, type UdpOptions } from "../../cli/udp_option.ts";
 import {
   explainBinding,
   warnAboutMalformed,
-  warnIfExposed,
   warnIfUnreachable,
 } from "../../cli/warnings.ts";
 import { LOCAL_MANAGER, WAITING_FOR_MANAGER } from "../../manager/cli/local_manager.ts";
@@ -154,7 +153,6 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
         );
       }
       explainBinding(options, peer.udp, terminal);
-      warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, manager, terminal);
       serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
       void warmUp({ cipher: authenticator.cipher, socketOptions }, warmUpController.signal);

@@ -1,10 +1,9 @@
 /** Turns the options of `lock -- COMMAND` into its access to the ring. */
 
-import { isUnspecified } from "../../base/address.ts";
 import { createAuthenticator, loadSecretLine } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveSocketOptions } from "../../cli/udp_option.ts";
-import { explainBinding, warnIfExposed } from "../../cli/warnings.ts";
+import { explainBinding } from "../../cli/warnings.ts";
 import { RingConnector } from "../host/ring_access.ts";
 import {
   findNodeIndex,
@@ -27,7 +26,7 @@ export async function createConnector(
   const { machines: path, name, next, lease, pace, state } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines);
-  const secretLine = await loadSecretLine(options, terminal);
+  const secretLine = await loadSecretLine(options);
   const authenticator = await createAuthenticator(options, terminal, secretLine);
   return new RingConnector({
     machines,
@@ -44,11 +43,7 @@ export async function createConnector(
     authenticator,
     secretLine,
     onListening: (bound) => {
-      const settings = { listen: options.listen, listed: machines[self]!.address };
-      explainBinding(settings, bound, terminal);
-      const { host } = settings.listen ?? settings.listed;
-      const isWidened = isUnspecified(bound.host) && !isUnspecified(host);
-      if (isWidened) warnIfExposed(bound.host, authenticator, terminal);
+      explainBinding({ listen: options.listen, listed: machines[self]!.address }, bound, terminal);
     },
     onEvent: (event) => {
       if (event.type === "warning" && !event.isHarmless) warn(event.reason);

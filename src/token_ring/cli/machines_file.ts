@@ -6,7 +6,7 @@ import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
-import { findSecretFile } from "../../cli/secret_option.ts";
+import { findSecretFile, NO_SECRET } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
 import { optionArgs } from "../../os/shell_quote.ts";
@@ -127,6 +127,6 @@ export function listClientArgs(options: TokenringOptions, { name }: RingMachine)
     "--machines": resolve(options.machines),
     "--state": options.state && resolve(options.state),
     "--listen": options.listen && formatAddress(options.listen),
-    "--secret-file": secretFile && resolve(secretFile),
+    "--secret-file": secretFile === NO_SECRET ? NO_SECRET : secretFile && resolve(secretFile),
   });
 }

@@ -10,7 +10,6 @@ import {
   explainBinding,
   hintIfAlone,
   warnIfBoundToLoopback,
-  warnIfExposed,
 } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
@@ -76,7 +75,6 @@ export async function runTokenring(
   );
   try {
     explainBinding({ listen, listed }, node.address, terminal);
-    warnIfExposed(node.address.host, authenticator, terminal);
     // With --listen, a proxy may forward traffic to a loopback address.
     if (listen === undefined) {
       warnIfBoundToLoopback(node.address.host, machines[position.self]!, machines, terminal);

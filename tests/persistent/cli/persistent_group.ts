@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { type Address, formatAddress } from "../../../src/base/address.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
-import { readSecretFile } from "../../../src/net/secret_file.ts";
+import { cipherFromSecretLine, readSecretLine } from "../../../src/net/secret_file.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
@@ -70,7 +70,8 @@ export class PersistentGroup extends Programs {
     this.secretFile = `${this.folder}/group.key`;
     const { stdout } = await runHere(["secret"]);
     await Deno.writeTextFile(this.secretFile, stdout, { mode: 0o600 });
-    this.#authenticator = new Authenticator(await readSecretFile(this.secretFile), assert.fail);
+    const cipher = cipherFromSecretLine(await readSecretLine(this.secretFile));
+    this.#authenticator = new Authenticator(cipher, assert.fail);
   }
 
   /** The coordinator that runs, or ran last. */
