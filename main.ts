@@ -196,8 +196,18 @@ export const COMMANDS: CommandTable = {
   },
   "secret": {
     purpose: "operations",
-    brief: "Generate a shared secret for a group",
+    brief: "Print a new secret",
     load: () => import("./src/cli/secret_command.ts"),
+  },
+  "secret show": {
+    purpose: "operations",
+    brief: "Print the line that gives another machine your secret",
+    load: () => import("./src/cli/secret_show_command.ts"),
+  },
+  "secret set": {
+    purpose: "operations",
+    brief: "Store a group's secret as your own",
+    load: () => import("./src/cli/secret_set_command.ts"),
   },
   "report": {
     purpose: "experiments",

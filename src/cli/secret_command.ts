@@ -1,34 +1,20 @@
-/** `mpcomm secret`: generates the secret of a closed group. */
+/** `mpcomm secret`: prints a new secret. */
 
-import { merge, object } from "@optique/core/constructs";
+import { merge } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "./command.ts";
-import { UsageError } from "./exit_codes.ts";
-import { outputOptions, toggle } from "./options.ts";
-import type { Terminal } from "./terminal/terminal.ts";
+import { outputOptions } from "./options.ts";
+import { askPassphrase, passphraseOption } from "./secret_prompt.ts";
 
-/** Shorter passphrases can be brute-forced despite the expensive key derivation. */
-const MIN_PASSPHRASE_LENGTH = 16;
-
-const parser = merge(
-  object("Options", {
-    passphrase: toggle(
-      ["--passphrase"],
-      "Derive the secret from a passphrase that the whole group knows, instead of copying the " +
-        "file. The passphrase is prompted for, or read from stdin",
-    ),
-  }),
-  outputOptions,
-);
+const parser = merge(passphraseOption, outputOptions);
 
 export type SecretCommandOptions = InferValue<typeof parser>;
 
 export const command: Command<SecretCommandOptions> = {
   usage: ["secret > FILE"],
   description: [
-    "Prints a new secret. If a group is started with --secret-file FILE, only processes with " +
-    "that secret can take part or read the traffic. Copy the file to each machine of the group, " +
-    "for example with scp. See mpcomm help security.",
+    "Prints a new secret, for a group that you start with --secret-file FILE. Without that option, " +
+    "commands use your own secret, which mpcomm secret show passes on to other machines.",
     "If the output goes to a file, only you can read that file.",
   ],
   parser,
@@ -49,59 +35,3 @@ export const command: Command<SecretCommandOptions> = {
     return 0;
   },
 };
-
-/**
- * Reads the passphrase. On a terminal, asks for it twice.
- *
- * @throws {UsageError} if the passphrase is missing or too short, or the two entries differ.
- */
-async function askPassphrase(terminal: Terminal): Promise<string> {
-  const passphrase = await promptHidden("Passphrase: ", terminal);
-  if ([...passphrase].length < MIN_PASSPHRASE_LENGTH) {
-    throw new UsageError(
-      `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: choose five random words`,
-    );
-  }
-  if (terminal.isStdinTerminal && await promptHidden("Again: ", terminal) !== passphrase) {
-    throw new UsageError("the two passphrases differ");
-  }
-  return passphrase;
-}
-
-async function promptHidden(question: string, terminal: Terminal): Promise<string> {
-  if (!terminal.isStdinTerminal) return (await terminal.nextLine())?.trim() ?? "";
-  terminal.request(question);
-  const line = await readHiddenLine();
-  if (line === null) throw new UsageError("no passphrase was entered");
-  return line.trim();
-}
-
-const CTRL_C = "\x03";
-const CTRL_D = "\x04";
-const BACKSPACES = ["\x7f", "\b"];
-const CTRL_U = "\x15";
-
-type RawInput = Pick<typeof Deno.stdin, "read" | "setRaw">;
-
-/** Reads a line without echo. Returns null on Ctrl-C or at the end of the input. */
-export async function readHiddenLine(input: RawInput = Deno.stdin): Promise<string | null> {
-  const decoder = new TextDecoder();
-  const buffer = new Uint8Array(256);
-  let line: string[] = [];
-  input.setRaw(true);
-  try {
-    for (;;) {
-      const bytesRead = await input.read(buffer);
-      if (bytesRead === null) return null;
-      for (const character of decoder.decode(buffer.subarray(0, bytesRead), { stream: true })) {
-        if (character === "\r" || character === "\n") return line.join("");
-        if (character === CTRL_C || character === CTRL_D && line.length === 0) return null;
-        if (character === CTRL_U) line = [];
-        else if (BACKSPACES.includes(character)) line.pop();
-        else line.push(character);
-      }
-    }
-  } finally {
-    input.setRaw(false);
-  }
-}

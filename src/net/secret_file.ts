@@ -9,7 +9,7 @@ import { makeFolders } from "../os/new_paths.ts";
 import type { GroupCipher } from "./authenticator.ts";
 import { createGroupCipher } from "./encrypted_stream.ts";
 
-const MAX_FILE_BYTES = 4096;
+export const MAX_SECRET_FILE_BYTES = 4096;
 const OWNER_ONLY = 0o600;
 
 /**
@@ -18,7 +18,7 @@ const OWNER_ONLY = 0o600;
  * @throws {Error} naming the file, if it contains no secret or isn't private.
  */
 export async function readSecretLine(path: string): Promise<string> {
-  const secret = parseSecret(await readTextFile(path, MAX_FILE_BYTES));
+  const secret = parseSecret(await readTextFile(path, MAX_SECRET_FILE_BYTES));
   if (typeof secret === "string") throw new SyntaxError(`${path}: ${secret}`);
   // On Windows, the mode doesn't reflect access rights. The file's group may have access, because
   // that is how systemd, and Kubernetes with fsGroup, pass a secret to a service's user.

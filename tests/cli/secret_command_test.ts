@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { readHiddenLine } from "../../src/cli/secret_command.ts";
+import { readHiddenLine } from "../../src/cli/secret_prompt.ts";
 import { parseSecret } from "../../src/codec/encryption/secret.ts";
 import { ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";

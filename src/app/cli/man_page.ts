@@ -45,7 +45,7 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
   ],
   [
     SECRET_VARIABLE,
-    "The file with the secret of a closed group, as with --secret-file.",
+    "The file with the group's secret, or none for an open group, as with --secret-file.",
   ],
   [UDP_VARIABLE, "How datagrams are sent and received, as with --udp: auto or portable."],
   [
@@ -80,6 +80,7 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
     "The optional events that the program of 'mpcomm member' handles, separated by commas: " +
     "'applied' and 'expired'. The clients set it.",
   ],
+  ["XDG_CONFIG_HOME", "The folder of your own secret, mpcomm/secret (default: ~/.config)."],
   [
     "XDG_STATE_HOME",
     "The state folder. It holds token ring votes, a manager's named groups, and the marker files " +
@@ -89,7 +90,7 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
     "XDG_CACHE_HOME",
     "Where the self-extracting executable unpacks itself (default: ~/.cache).",
   ],
-  ["HOME", "The base of the default state and cache folders, and the playground's folder."],
+  ["HOME", "The base of the default config, state and cache folders, and the playground's folder."],
   [
     "BROWSER",
     "The command that opens the playground instead of the default browser, or several to try, " +
