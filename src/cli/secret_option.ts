@@ -7,6 +7,7 @@ import { describeFileError } from "../os/files.ts";
 import { configFolder } from "../os/state_folder.ts";
 import { inputError, UsageError } from "./exit_codes.ts";
 import { maybe } from "./options.ts";
+import { describeMismatch } from "./secret_mismatch.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 import { file } from "./values/path.ts";
 
@@ -73,7 +74,8 @@ export async function createAuthenticator(
   const cipher = line === null
     ? null
     : (await import("../net/secret_file.ts")).cipherFromSecretLine(line);
-  return new Authenticator(cipher, (reason) => {
+  return new Authenticator(cipher, (mismatch) => {
+    const reason = describeMismatch(mismatch, findSecretFile(options));
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);
   });

@@ -164,7 +164,7 @@ export function messages<M extends { readonly type: string }>(
     const type = getOwnField(value, "type");
     const shape = shapeByType.get(type);
     // Wire format: servers send this text, and released clients identify a server by it, including
-    // the order of the types (see `identifyServer`). Add new message types at the end.
+    // the order of the types (see `probeServer`). Add new message types at the end.
     if (shape === undefined) throw new TypeError(`Field type must be one of ${types}`);
     try {
       return checkFields<object>(value, shape, "", { type }) as unknown as M;

@@ -12,23 +12,19 @@ import type { Refusal, Refusals } from "../codec/refusals.ts";
  * (`foreign`), or has a secret while this process has none (`sealed`). Other refusals are accidents
  * or attacks, and are only counted.
  *
- * `local` is the warning for this side, `remote` is the text sent to the peer, and `mirrored` is
- * the same refusal from the peer's point of view. The keys and the `remote` texts are part of the
- * wire format.
+ * `remote` is the text sent to the peer, and `mirrored` is the same refusal from the peer's point of
+ * view. The keys and the texts are part of the wire format.
  */
 const REPORTED_REFUSALS = {
   open: {
-    local: "has no secret, so it can't take part in this closed group",
     remote: "this group is closed: give its secret with --secret-file",
     mirrored: "sealed",
   },
   foreign: {
-    local: "has another secret, so it can't take part",
     remote: "its secret is another one",
     mirrored: "foreign",
   },
   sealed: {
-    local: "has a secret, and this process has none: give it with --secret-file",
     remote: "it has no secret",
     mirrored: "open",
   },
@@ -42,17 +38,20 @@ export type ByteStream =
     "localAddr" | "remoteAddr" | "read" | "write" | "close" | "setKeepAlive" | "setNoDelay"
   >;
 
-/** A server rejected this process. */
+/** The handshake has shown that a server will never admit this process. */
 export class RejectedError extends Error {}
-
-/**
- * The server closed the connection without giving a reason, as a proxy does while its backend is
- * down.
- */
-export class ClosedInHandshakeError extends RejectedError {}
 
 /** A refusal that is reported to both sides. */
 export type ReportedRefusal = keyof typeof REPORTED_REFUSALS;
+
+/** A peer whose secret differs from this process's. */
+export interface SecretMismatch {
+  readonly host: string;
+  /** Why this process rejects the peer, or would. */
+  readonly reason: ReportedRefusal;
+  /** Whether the peer is the group's server, such as its manager. */
+  readonly isServer: boolean;
+}
 
 /** Returns the reason to send to the peer, or null if this refusal is only counted. */
 export function remoteReason(reason: Refusal): string | null {
@@ -113,7 +112,7 @@ export function decodeRefusalNotice(datagram: Uint8Array): ReportedRefusal | nul
 export class Authenticator {
   /** Null in an open group. */
   readonly cipher: GroupCipher | null;
-  readonly #onWarning: (line: string) => void;
+  readonly #onMismatch: (mismatch: SecretMismatch) => void;
   readonly #refusalCounts = new Map<Refusal, number>();
   /** The refusals by this process, by host and reason. */
   readonly #localRefusals: OccurrenceCounts = new Map();
@@ -123,10 +122,12 @@ export class Authenticator {
    */
   readonly #remoteRefusals: OccurrenceCounts = new Map();
 
-  /** @param onWarning Called with a one-line warning when a peer seems to be misconfigured. */
-  constructor(cipher: GroupCipher | null = null, onWarning: (line: string) => void = () => {}) {
+  constructor(
+    cipher: GroupCipher | null = null,
+    onMismatch: (mismatch: SecretMismatch) => void = () => {},
+  ) {
     this.cipher = cipher;
-    this.#onWarning = onWarning;
+    this.#onMismatch = onMismatch;
   }
 
   /** The number of rejected datagrams and connections, by reason. */
@@ -142,21 +143,19 @@ export class Authenticator {
     this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
     if (!isReported(reason)) return false;
     const count = countOccurrence(this.#localRefusals, `${host} ${reason}`);
-    if (count === 1 && !this.#remoteRefusals.has(`${host} ${reason}`)) this.#warn(host, reason);
+    if (count === 1 && !this.#remoteRefusals.has(`${host} ${reason}`)) {
+      this.#onMismatch({ host, reason, isServer: false });
+    }
     return Number.isInteger(Math.log2(count));
   }
 
   /** Handles a host's notice that it rejects this process's traffic. */
-  onRefusedBy(host: string, reason: ReportedRefusal): void {
+  onRefusedBy(host: string, reason: ReportedRefusal, isServer = false): void {
     const mirroredReason = REPORTED_REFUSALS[reason].mirrored;
     const count = countOccurrence(this.#remoteRefusals, `${host} ${mirroredReason}`);
     if (count === 1 && !this.#localRefusals.has(`${host} ${mirroredReason}`)) {
-      this.#warn(host, mirroredReason);
+      this.#onMismatch({ host, reason: mirroredReason, isServer });
     }
-  }
-
-  #warn(host: string, reason: ReportedRefusal): void {
-    this.#onWarning(`${host} ${REPORTED_REFUSALS[reason].local}`);
   }
 }
 

@@ -1,11 +1,12 @@
 /** The client side of framed TCP connections. */
 
 import { type Address, isLoopback, isUnspecified, unmapHost } from "../base/address.ts";
-import type { Authenticator } from "./authenticator.ts";
+import { type Authenticator, RejectedError, remoteReason } from "./authenticator.ts";
 import { externalHosts, isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
+import { identifyFromReply, identifyMpcommServer, probeServer } from "./server_probe.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
-import { connectError } from "./tcp_errors.ts";
+import { connectError, NoHandshakeError, shortReason, WrongServerError } from "./tcp_errors.ts";
 
 /**
  * How long a connection attempt may be pending before the next address is tried in parallel (RFC
@@ -47,7 +48,16 @@ export async function connectTcp(
   address: Address,
   options: ConnectOptions = {},
 ): Promise<TcpConnection> {
-  return new TcpConnection(await openTcp(peerKind, address, options), options);
+  const stream = await openTcp(peerKind, address, options);
+  return new TcpConnection(stream, {
+    ...options,
+    // An open process has no handshake, so a closed server's refusal is its first reply.
+    onFirstMessage(message) {
+      if ((message as { readonly reason?: unknown } | null)?.reason !== remoteReason("open")) return;
+      const host = unmapHost(stream.remoteAddr.hostname);
+      options.authenticator?.onRefusedBy(host, "open", options.peerIsServer);
+    },
+  });
 }
 
 /** Like {@linkcode connectTcp}, for callers that handle raw bytes. */
@@ -80,12 +90,17 @@ export async function openTcp(
       signal,
       Math.min(ATTEMPT_DELAY_MS, timeoutMs / hostnames.length),
     );
-    return options.authenticator?.cipher
-      ? await handshake(conn, options.authenticator, signal)
-      : conn;
+    const { authenticator, peerIsServer } = options;
+    if (!authenticator?.cipher) return conn;
+    return await handshake(conn, authenticator, signal).catch(async (error) => {
+      throw signal.aborted
+        ? new NoHandshakeError(`it sent nothing for ${timeoutMs} ms`)
+        : await diagnoseHandshake(error, conn.remoteAddr, authenticator, peerIsServer);
+    });
   } catch (error) {
+    const isTimeout = timeout.signal.aborted && !(error instanceof NoHandshakeError);
     throw connectError(
-      signal.aborted ? signal.reason : error,
+      options.signal?.aborted || isTimeout ? signal.reason : error,
       peerKind,
       address,
       options.peerIsServer,
@@ -220,6 +235,32 @@ async function handshake(
   } finally {
     signal.removeEventListener("abort", abort);
   }
+}
+
+/**
+ * Returns why a handshake has failed, and reports a mismatch of secrets. An open server closes the
+ * connection without a word, as one that is stopping does, so only an unencrypted probe tells them
+ * apart. Its reply proves nothing, and leads to nothing but an error.
+ */
+async function diagnoseHandshake(
+  error: unknown,
+  { hostname, port }: Deno.NetAddr,
+  authenticator: Authenticator,
+  isServer: boolean | undefined,
+): Promise<Error> {
+  const host = unmapHost(hostname);
+  if (error instanceof RejectedError) {
+    authenticator.onRefusedBy(host, "foreign", isServer);
+    return error;
+  }
+  const reply = await probeServer((timeoutMs) => connect(hostname, port, AbortSignal.timeout(timeoutMs)))
+    .catch(() => new Uint8Array());
+  if (identifyMpcommServer(reply) !== null) {
+    authenticator.onRefusedBy(host, "sealed", isServer);
+    return new RejectedError(remoteReason("sealed")!);
+  }
+  const server = identifyFromReply(reply);
+  return server === null ? new NoHandshakeError(shortReason(error)) : new WrongServerError(server);
 }
 
 /**

@@ -61,6 +61,8 @@ export interface ConnectionOptions {
    * @default {16777216}
    */
   readonly maxQueuedBytes?: number;
+  /** Called with the first message that is decoded, before the caller gets it. */
+  readonly onFirstMessage?: (message: unknown) => void;
 }
 
 /** The close reason when the peer closes at a message boundary. */
@@ -109,6 +111,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   #queuedBytes = 0;
   #writeLoop: Promise<void> | undefined;
   #closeReason: string | null = null;
+  #onFirstMessage: ((message: unknown) => void) | undefined;
   #hasReceived = false;
   #isMalformed = false;
   #isClosed = false;
@@ -123,6 +126,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     this.#deadlineMs = options.deadlineMs ?? Infinity;
     this.#messageDeadlineMs = options.firstDeadlineMs ?? this.#deadlineMs;
     this.#maxQueuedBytes = options.maxQueuedBytes ?? 16 * 1024 * 1024;
+    this.#onFirstMessage = options.onFirstMessage;
     this.#reader = new FrameReader(this.#maxFrameBytes);
     this.remote = { host: unmapHost(conn.remoteAddr.hostname), port: conn.remoteAddr.port };
     this.local = { host: unmapHost(conn.localAddr.hostname), port: conn.localAddr.port };
@@ -223,7 +227,10 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    */
   decode(body: Uint8Array): unknown {
     try {
-      return decodeValue(body);
+      const message = decodeValue(body);
+      this.#onFirstMessage?.(message);
+      this.#onFirstMessage = undefined;
+      return message;
     } catch (error) {
       this.#failMalformed(error);
       return undefined;

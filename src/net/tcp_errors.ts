@@ -23,6 +23,12 @@ export class ListenError extends Error {
   }
 }
 
+/** Another kind of server has the port. The message describes it, as in "an HTTP server". */
+export class WrongServerError extends RejectedError {}
+
+/** A server has accepted the connection, but hasn't completed the handshake. It may be paused. */
+export class NoHandshakeError extends Error {}
+
 /**
  * Returns how to end the process that holds the port, if the error or one of its causes is about a
  * port in use; otherwise "". The search takes too long to be part of every failed bind.
@@ -68,6 +74,14 @@ export function connectError(
   ips: readonly string[] = [],
 ): Error {
   const peer = `${peerKind} at ${describeAddress(address, ips)}`;
+  if (error instanceof WrongServerError) {
+    const hint = /HTTP|RTSP/.test(error.message) ? airPlayHint(address.port) : "";
+    return new Error(`No ${peer}, but ${error.message}${hint}`, { cause: error });
+  }
+  if (error instanceof NoHandshakeError) {
+    const message = `The ${peer} didn't answer (${error.message})${airPlayHint(address.port)}`;
+    return new Error(message, { cause: error });
+  }
   if (error instanceof RejectedError) {
     return new Error(`The ${peer} rejected the connection: ${error.message}`, { cause: error });
   }

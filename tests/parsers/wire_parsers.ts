@@ -63,7 +63,7 @@ import {
   encodeViewMessage,
   isViewDatagram,
 } from "../../src/multicast/wire/view_messages.ts";
-import { identifyFromReply } from "../../src/net/identify_server.ts";
+import { identifyFromReply } from "../../src/net/server_probe.ts";
 import {
   encodeFrames,
   type Frame as RelayFrame,

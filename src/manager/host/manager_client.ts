@@ -3,7 +3,6 @@
 import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import {
   type Authenticator,
-  ClosedInHandshakeError,
   RejectedError,
 } from "../../net/authenticator.ts";
 import { explainWrongServer } from "../../net/identify_server.ts";
@@ -77,7 +76,7 @@ export async function sendManagerRequest(
     ...(signal && { signal }),
   }).catch((error: Error) => {
     const { message, cause } = error;
-    throw cause instanceof RejectedError && !(cause instanceof ClosedInHandshakeError)
+    throw cause instanceof RejectedError
       ? error
       : new ManagerUnavailableError(message, { cause });
   });

@@ -33,11 +33,12 @@ export class AttemptErrors {
     this.#addresses = addresses;
   }
 
-  /** Whether none of the addresses belongs to a coordinator. */
+  /** Whether none of the addresses belongs to a coordinator that admits this process. */
   get isPermanent(): boolean {
-    return this.#addresses.every((address) =>
-      this.#errors.get(address) instanceof ProtocolMismatchError
-    );
+    return this.#addresses.every((address) => {
+      const error = this.#errors.get(address);
+      return error instanceof ProtocolMismatchError || error?.cause instanceof RejectedError;
+    });
   }
 
   /** A one-line summary of all errors. */

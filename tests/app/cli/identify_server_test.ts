@@ -3,7 +3,7 @@ import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeManagerRequest } from "../../../src/manager/wire/manager_messages.ts";
 import { decodeControlRequest } from "../../../src/multicast/wire/control_messages.ts";
 import { decodeWatchRequest } from "../../../src/multicast/wire/liveness_messages.ts";
-import { identifyFromReply } from "../../../src/net/identify_server.ts";
+import { identifyFromReply } from "../../../src/net/server_probe.ts";
 import {
   decodeCoordinatorRequest,
   decodeDeliveryMessage,

@@ -1,0 +1,75 @@
+/**
+ * Asks a server what it is. The probe is a message of an unknown type. Each mpcomm server rejects it
+ * with a list of the types that it knows, and other servers reject it in their own way.
+ */
+
+import { encodeFrame, FrameReader } from "../codec/framing.ts";
+import { decodeValue } from "../codec/msgpack.ts";
+import { type ByteStream, remoteReason } from "./authenticator.ts";
+
+/** The timeout for connecting. Waiting for the reply has a separate timeout of the same length. */
+const PROBE_TIMEOUT_MS = 1000;
+
+/**
+ * Substrings of the errors with which mpcomm's servers reject an unknown message type. These are wire
+ * format, because released clients and servers rely on them. All but the last come from `messages` in
+ * validation.ts, which lists a decoder's types in the order of their declaration.
+ */
+const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
+  "register, renew": "a group manager",
+  "register, reconnect": "a coordinator",
+  "lock, alive": "a node of a token ring",
+  "start, alive": "a process of a group",
+  "one of watch": "a process of a group",
+  "open, alive": "a participant",
+  "gossip": "a gossip node",
+};
+
+/**
+ * Sends the probe over a new connection, and returns the reply, which is empty if there is none.
+ *
+ * @throws {Error} from `connect`.
+ */
+export async function probeServer(
+  connect: (timeoutMs: number) => Promise<ByteStream>,
+): Promise<Uint8Array> {
+  using cleanup = new DisposableStack();
+  const connection = cleanup.use(await connect(PROBE_TIMEOUT_MS));
+  cleanup.adopt(setTimeout(() => cleanup.dispose(), PROBE_TIMEOUT_MS), clearTimeout);
+  const reply = new Uint8Array(1024);
+  const bytesRead = await connection.write(encodeFrame({ type: "who" }))
+    .then(() => connection.read(reply)).catch(() => null);
+  return reply.subarray(0, bytesRead ?? 0);
+}
+
+/** Identifies a server from its reply to the probe. */
+export function identifyFromReply(bytes: Uint8Array): string | null {
+  const text = new TextDecoder("latin1").decode(bytes);
+  if (text.startsWith("SSH-")) return "an SSH server";
+  if (/^(?:HTTP\/|\s*<(?:!doctype|html))/i.test(text)) return "an HTTP server";
+  if (text.startsWith("\x15\x03")) return "a server that speaks TLS, such as HTTPS";
+  const line = /^[\x20-\x7e]{3,}/.exec(text)?.[0];
+  if (line !== undefined) return `a server that says ${JSON.stringify(line.slice(0, 60))}`;
+  return identifyMpcommServer(bytes);
+}
+
+/** Identifies an mpcomm server that has admitted the probe. Returns null for any other reply. */
+export function identifyMpcommServer(bytes: Uint8Array): string | null {
+  const reason = parseErrorReason(bytes);
+  if (reason === null || reason === remoteReason("open")) return null;
+  const match = Object.entries(SERVER_SIGNATURES).find(([signature]) => reason.includes(signature));
+  return match?.[1] ?? "another kind of mpcomm server";
+}
+
+/** Returns the reason in a server's first frame, or null if that isn't an error. */
+export function parseErrorReason(bytes: Uint8Array): string | null {
+  try {
+    const reader = new FrameReader();
+    reader.push(bytes);
+    const body = reader.read();
+    const reason = body && (decodeValue(body) as { readonly reason?: unknown }).reason;
+    return typeof reason === "string" ? reason : null;
+  } catch {
+    return null;
+  }
+}
