@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """A participant of mpcomm's persistent multicast, written from docs/wire/persistent.md alone.
 participant.py ID LOG HOST PORT: each line of stdin is multicast, all that comes written to LOG.
-Needs msgpack; in a closed group also cryptography, and the secret's file in MPCOMM_SECRET_FILE."""
+Needs msgpack, and cryptography unless MPCOMM_SECRET_FILE is none. Finds the secret as mpcomm does."""
 import json, os, socket, struct, sys, threading, uuid, msgpack
 
 ID, LOG, HOST, PORT = sys.argv[1:]
-if os.environ.get("MPCOMM_SECRET_FILE"): from sealed import SealedConnection as secured
+if os.environ.get("MPCOMM_SECRET_FILE") != "none": from sealed import SealedConnection as secured
 else: secured = lambda connection, opened: connection
 session, sending = str(uuid.uuid4()), threading.Lock()
 

@@ -7,7 +7,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 VERSION = b"mpcomm 1"
 
 def read_secret():
-    path = os.environ["MPCOMM_SECRET_FILE"]
+    config = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
+    path = os.environ.get("MPCOMM_SECRET_FILE") or os.path.join(config, "mpcomm", "secret")
     text = re.sub("#.*", "", open(path, encoding="utf-8").read()).strip()
     return base64.urlsafe_b64decode(text.removeprefix("mpcomm-secret-1-") + "=")
 

@@ -15,36 +15,35 @@ export function describeMismatch(
 ): string {
   const isLocal = isOwnHost(host);
   const peer = isLocal ? `a process on this machine (${host})` : host;
-  const [here, there] = isLocal ? ["as this user", "as its user"] : ["here", "there"];
+  const [here, there] = isLocal ? ["As this user", "As that process's user"] : ["Here", "There"];
   if (reason === "sealed") {
-    return `${peer} has a secret, and this process has none. ${share(there, here)}, without ` +
+    return `${peer} has a secret, and this process has none. ${share(there, here)} without ` +
       "--secret-file none or MPCOMM_SECRET_FILE=none";
   }
   if (reason === "open") {
-    return `${peer} has no secret: it runs with --secret-file none, or is mpcomm 0.2.0 and needs ` +
-      `an upgrade. ${share(here, there)}. To let anybody in instead, add --secret-file none here`;
+    return `${peer} has no secret, like mpcomm 0.2.0 or with --secret-file none. To admit it, ` +
+      `upgrade it and drop that option. ${share(here, there)}. To admit anybody instead, add ` +
+      "--secret-file none here";
   }
   const problem = `${peer} has another secret`;
   if (namedFile !== undefined) {
-    return `${problem} than the one in ${quote(namedFile)}. Copy the group's secret to each ` +
-      "--secret-file, and start mpcomm again. For a process without that option, run " +
-      "'mpcomm secret set < FILE'; its own secret is in ~/.config/mpcomm/secret";
+    return `${problem} than the one in ${quote(namedFile)}. Put the group's secret into each ` +
+      "process's --secret-file, and start mpcomm again. Without that option, a process uses " +
+      "~/.config/mpcomm/secret, which 'mpcomm secret set < FILE' replaces";
   }
-  if (isLocal && sudoUser && sudoUser !== "root") {
-    return `${problem}. Under sudo, mpcomm uses root's. To use yours, add --secret-file ` +
+  if (sudoUser && sudoUser !== "root") {
+    return `${problem}. Under sudo, mpcomm uses root's secret. To use yours, add --secret-file ` +
       `~${sudoUser}/.config/mpcomm/secret`;
   }
   // Between equals, either side may be the one that is wrong.
-  const remedy = isServer
-    ? share(there, here)
-    : share(
-      isLocal ? "as the user who has the group's secret" : "on the machine with the group's secret",
-      isLocal ? "as the other" : "on the other",
-    );
-  return `${problem}. ${remedy}. If the group uses --secret-file, give that option here too`;
+  const [owner, other] = isLocal
+    ? ["As the user who has the group's secret", "As the other user"]
+    : ["On the machine that has the group's secret", "On the other machine"];
+  return `${problem}. ${isServer ? share(there, here) : share(owner, other)}. If the group uses ` +
+    "--secret-file, give that option here too";
 }
 
 function share(source: string, target: string): string {
-  return `Run 'mpcomm secret show' ${source}. Paste the line that it prints ${target}, and ` +
-    `start mpcomm again`;
+  return `${source}, run 'mpcomm secret show'. ${target}, paste the line that it prints ` +
+    "(echo … | mpcomm secret set), and start mpcomm again";
 }

@@ -56,7 +56,9 @@ export function findSecretFile(options: SecretOptions): string | undefined {
 export function ownSecretPath(): string {
   const folder = configFolder();
   if (folder !== null) return join(folder, "secret");
-  throw new UsageError(`HOME isn't set, so there is no folder for the secret: ${CONFIG_FOLDER_REMEDY}`);
+  throw new UsageError(
+    `HOME isn't set, so there is no folder for the secret: ${CONFIG_FOLDER_REMEDY}`,
+  );
 }
 
 /**

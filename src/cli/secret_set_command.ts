@@ -28,11 +28,15 @@ export const command: Command<InferValue<typeof parser>> = {
   argumentHint: () => ": give the secret on stdin, because other users can see arguments",
   async run({ passphrase }, terminal) {
     if (findSecretFile({}) !== undefined) {
-      throw new UsageError(`commands ignore your own secret while ${SECRET_VARIABLE} is set: unset it`);
+      throw new UsageError(
+        `commands ignore your own secret while ${SECRET_VARIABLE} is set: unset it`,
+      );
     }
     const file = ownSecretPath();
     const { newSecret, storeSecret } = await import("../net/secret_file.ts");
-    const secret = passphrase ? newSecret(await askPassphrase(terminal)) : await askSecret(terminal);
+    const secret = passphrase
+      ? newSecret(await askPassphrase(terminal))
+      : await askSecret(terminal);
     let saved: string | null;
     try {
       saved = storeSecret(file, secret);

@@ -4,6 +4,7 @@
  * user once per host.
  */
 
+import type { Millis } from "../base/process.ts";
 import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import type { Refusal, Refusals } from "../codec/refusals.ts";
 
@@ -62,15 +63,14 @@ function isReported(reason: string): reason is ReportedRefusal {
   return Object.hasOwn(REPORTED_REFUSALS, reason);
 }
 
-/**
- * The maximum number of hosts to warn about. A warning is repeated only after `REWARN_AFTER_MS`
- * without a refusal.
- */
-const MAX_TRACKED_HOSTS = 100;
-const REWARN_AFTER_MS = 60_000;
+/** A mismatch is reported again only after this time without one. */
+const REWARN_AFTER_MS: Millis = 60_000;
 
-/** How often each key has occurred, and when it last did. */
-type OccurrenceCounts = Map<string, { count: number; at: number }>;
+/** An address gets at most one notice in this time, because it may be spoofed. */
+const NOTICE_INTERVAL_MS: Millis = 1000;
+
+/** The most hosts to warn about, or addresses to notify, in those times. */
+const MAX_RECENT_KEYS = 100;
 
 /** Encryption and authentication with a group's secret. */
 export interface GroupCipher {
@@ -114,13 +114,8 @@ export class Authenticator {
   readonly cipher: GroupCipher | null;
   readonly #onMismatch: (mismatch: SecretMismatch) => void;
   readonly #refusalCounts = new Map<Refusal, number>();
-  /** The refusals by this process, by host and reason. */
-  readonly #localRefusals: OccurrenceCounts = new Map();
-  /**
-   * The refusals that peers report. They are counted separately, because the reports are
-   * unauthenticated.
-   */
-  readonly #remoteRefusals: OccurrenceCounts = new Map();
+  readonly #recentMismatches = new RecentKeys(REWARN_AFTER_MS);
+  readonly #recentNotices = new RecentKeys(NOTICE_INTERVAL_MS);
 
   constructor(
     cipher: GroupCipher | null = null,
@@ -135,36 +130,54 @@ export class Authenticator {
     return Object.fromEntries(this.#refusalCounts);
   }
 
-  /**
-   * Counts rejected traffic from a host, and returns whether to notify the host. Notices are sent
-   * with exponential backoff, because the source address may be spoofed.
-   */
-  recordRefusal(host: string, reason: Refusal): reason is ReportedRefusal {
+  /** Counts rejected traffic from a host. */
+  recordRefusal(host: string, reason: Refusal): void {
     this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
-    if (!isReported(reason)) return false;
-    const count = countOccurrence(this.#localRefusals, `${host} ${reason}`);
-    if (count === 1 && !this.#remoteRefusals.has(`${host} ${reason}`)) {
-      this.#onMismatch({ host, reason, isServer: false });
-    }
-    return Number.isInteger(Math.log2(count));
+    if (isReported(reason)) this.#report({ host, reason, isServer: false });
+  }
+
+  /** Returns the datagram that notifies a sender of a refusal, or null if none is due. */
+  takeNotice({ hostname, port }: Deno.NetAddr, reason: Refusal): Uint8Array | null {
+    if (!isReported(reason) || !this.#recentNotices.add(`${hostname} ${port}`)) return null;
+    return encodeRefusalNotice(reason);
   }
 
   /** Handles a host's notice that it rejects this process's traffic. */
   onRefusedBy(host: string, reason: ReportedRefusal, isServer = false): void {
-    const mirroredReason = REPORTED_REFUSALS[reason].mirrored;
-    const count = countOccurrence(this.#remoteRefusals, `${host} ${mirroredReason}`);
-    if (count === 1 && !this.#localRefusals.has(`${host} ${mirroredReason}`)) {
-      this.#onMismatch({ host, reason: mirroredReason, isServer });
-    }
+    this.#report({ host, reason: REPORTED_REFUSALS[reason].mirrored, isServer });
+  }
+
+  #report(mismatch: SecretMismatch): void {
+    const key = `${mismatch.host} ${mismatch.reason}`;
+    if (this.#recentMismatches.add(key)) this.#onMismatch(mismatch);
+    else this.#recentMismatches.refresh(key);
   }
 }
 
-/** Counts an occurrence and returns the new count, or 0 if the table is full. */
-function countOccurrence(counts: OccurrenceCounts, key: string): number {
-  const now = performance.now();
-  const { count, at } = counts.get(key) ?? { count: 0, at: now };
-  if (count === 0 && counts.size >= MAX_TRACKED_HOSTS) return 0;
-  const newCount = now < at + REWARN_AFTER_MS ? count + 1 : 1;
-  counts.set(key, { count: newCount, at: now });
-  return newCount;
+/** A bounded set whose keys expire. */
+class RecentKeys {
+  readonly #lifetimeMs: Millis;
+  /** The earliest comes first. */
+  readonly #expiries = new Map<string, Millis>();
+
+  constructor(lifetimeMs: Millis) {
+    this.#lifetimeMs = lifetimeMs;
+  }
+
+  /** Returns false if the set has the key already, or is full. */
+  add(key: string): boolean {
+    const now = performance.now();
+    for (const [oldest, expiresAt] of this.#expiries) {
+      if (expiresAt > now) break;
+      this.#expiries.delete(oldest);
+    }
+    if (this.#expiries.has(key) || this.#expiries.size >= MAX_RECENT_KEYS) return false;
+    this.#expiries.set(key, now + this.#lifetimeMs);
+    return true;
+  }
+
+  /** Restarts the key's lifetime, if the set has it. */
+  refresh(key: string): void {
+    if (this.#expiries.delete(key)) this.#expiries.set(key, performance.now() + this.#lifetimeMs);
+  }
 }

@@ -34,5 +34,8 @@ export async function identifyServer(
   authenticator?: Authenticator,
 ): Promise<string | null> {
   return await probeServer((timeoutMs) => openTcp("server", address, { timeoutMs, authenticator }))
-    .then(identifyFromReply, ({ cause }) => cause instanceof WrongServerError ? cause.message : null);
+    .then(
+      identifyFromReply,
+      ({ cause }) => cause instanceof WrongServerError ? cause.message : null,
+    );
 }

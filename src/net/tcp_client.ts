@@ -53,7 +53,9 @@ export async function connectTcp(
     ...options,
     // An open process has no handshake, so a closed server's refusal is its first reply.
     onFirstMessage(message) {
-      if ((message as { readonly reason?: unknown } | null)?.reason !== remoteReason("open")) return;
+      if ((message as { readonly reason?: unknown } | null)?.reason !== remoteReason("open")) {
+        return;
+      }
       const host = unmapHost(stream.remoteAddr.hostname);
       options.authenticator?.onRefusedBy(host, "open", options.peerIsServer);
     },
@@ -225,7 +227,7 @@ async function handshake(
     const host = unmapHost(conn.remoteAddr.hostname);
     const stream = await authenticator.cipher!.connect(
       conn,
-      () => void authenticator.recordRefusal(host, "changed"),
+      () => authenticator.recordRefusal(host, "changed"),
     );
     signal.throwIfAborted();
     return stream;
@@ -253,7 +255,9 @@ async function diagnoseHandshake(
     authenticator.onRefusedBy(host, "foreign", isServer);
     return error;
   }
-  const reply = await probeServer((timeoutMs) => connect(hostname, port, AbortSignal.timeout(timeoutMs)))
+  const reply = await probeServer((timeoutMs) =>
+    connect(hostname, port, AbortSignal.timeout(timeoutMs))
+  )
     .catch(() => new Uint8Array());
   if (identifyMpcommServer(reply) !== null) {
     authenticator.onRefusedBy(host, "sealed", isServer);

@@ -71,6 +71,8 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
       "tokenring",
       "gossip",
       "secret",
+      "secret show",
+      "secret set",
     ],
     load: () => import("./topics/security.ts"),
   },

@@ -14,11 +14,7 @@ import { commandName } from "../../cli/terminal/session_commands.ts";
 import { isInBackground } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
-import {
-  advertisedField,
-  printReachability,
-  warnAboutMalformed,
-} from "../../cli/warnings.ts";
+import { advertisedField, printReachability, warnAboutMalformed } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { chooseListenAddress } from "../../net/bind.ts";
 import {

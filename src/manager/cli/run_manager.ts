@@ -10,11 +10,7 @@ import { serve, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import {
-  advertisedField,
-  printReachability,
-  warnAboutMalformed,
-} from "../../cli/warnings.ts";
+import { advertisedField, printReachability, warnAboutMalformed } from "../../cli/warnings.ts";
 import { resolveHost } from "../../net/resolve.ts";
 import { listLostGroupMembers, listMembers } from "../host/manager_client.ts";
 import {

@@ -1,10 +1,7 @@
 /** The client of the group manager: keeps a process registered, and reads the list of members. */
 
 import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
-import {
-  type Authenticator,
-  RejectedError,
-} from "../../net/authenticator.ts";
+import { type Authenticator, RejectedError } from "../../net/authenticator.ts";
 import { explainWrongServer } from "../../net/identify_server.ts";
 import { describeAddress } from "../../net/named_hosts.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
@@ -76,9 +73,7 @@ export async function sendManagerRequest(
     ...(signal && { signal }),
   }).catch((error: Error) => {
     const { message, cause } = error;
-    throw cause instanceof RejectedError
-      ? error
-      : new ManagerUnavailableError(message, { cause });
+    throw cause instanceof RejectedError ? error : new ManagerUnavailableError(message, { cause });
   });
   const managerLabel = `The manager at ${describeAddress(manager)}`;
   const cancel = () => connection.close();

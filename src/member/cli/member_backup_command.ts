@@ -33,7 +33,8 @@ export const command: Command<MemberBackupOptions> = {
   parser,
   examples: {
     "member backup monday.backup --machines machines.txt": "from any machine",
-    "member backup monday.backup --machines machines.txt --secret-file group.key": "a closed group",
+    "member backup monday.backup --machines machines.txt --secret-file group.key":
+      "a group with another secret than yours",
   },
   async run(options, terminal) {
     return await (await import("./run_member_backup.ts")).runMemberBackup(options, terminal);

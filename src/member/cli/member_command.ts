@@ -202,7 +202,7 @@ export const command: Command<MemberOptions> = {
       "--order",
       ["--format", "The format on stdin and stdout: json or msgpack"],
       ["--listen", "The UDP address to listen on"],
-      ["--secret-file", "The group's secret, from mpcomm secret"],
+      ["--secret-file", "The group's secret (default: your own)"],
     ],
   },
   check(options) {

@@ -59,7 +59,7 @@ export interface MemberOptions {
    *
    * @default {false} */
   readonly replace?: boolean;
-  /** The path of the file with the group's secret. Only processes that have the secret can join. */
+  /** The file with the group's secret, or `none` for an open group. The default is the user's own. */
   readonly secretFile?: string;
   /** The path of the mpcomm executable. Defaults to the one that ships with this module. */
   readonly executable?: string;

@@ -9,11 +9,7 @@ import { inputError } from "../../cli/exit_codes.ts";
 import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, type GroupMember, loadMembers } from "../../cli/members_file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import {
-  explainBinding,
-  warnIfBoundToLoopback,
-  warnIfUnreachable,
-} from "../../cli/warnings.ts";
+import { explainBinding, warnIfBoundToLoopback, warnIfUnreachable } from "../../cli/warnings.ts";
 import { addressSettings } from "../host/member_address.ts";
 import type { GroupSource } from "../host/named_group_host.ts";
 

@@ -12,11 +12,7 @@ import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
 import { resolveSocketOptions, type UdpOptions } from "../../cli/udp_option.ts";
-import {
-  explainBinding,
-  warnAboutMalformed,
-  warnIfUnreachable,
-} from "../../cli/warnings.ts";
+import { explainBinding, warnAboutMalformed, warnIfUnreachable } from "../../cli/warnings.ts";
 import { LOCAL_MANAGER, WAITING_FOR_MANAGER } from "../../manager/cli/local_manager.ts";
 import {
   defaultListenAddress,

@@ -6,11 +6,7 @@ import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeUdp, resolveSocketOptions } from "../../cli/udp_option.ts";
-import {
-  explainBinding,
-  hintIfAlone,
-  warnIfBoundToLoopback,
-} from "../../cli/warnings.ts";
+import { explainBinding, hintIfAlone, warnIfBoundToLoopback } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";

@@ -19,32 +19,37 @@ import {
 import { MAX_NODES as MAX_RING_NODES } from "../../../token_ring/protocol/messages.ts";
 
 export const title =
-  "Security: how to secure a group, which ports are open, and what isn't protected";
+  "Security: who can join a group, which ports are open, and what isn't protected";
 
 export const blocks = [
   paragraph(
-    "A group is open or closed. In an open group, anyone who can reach a port can take part, and " +
-      "anyone on the path can read the messages. So its servers listen only on this machine " +
-      "(127.0.0.1) by default, and warn whenever others can reach them. In a closed group, all " +
-      "processes share a secret, and all traffic is encrypted and authenticated with it.",
+    "Only processes that share a secret can form a group, and all their traffic is encrypted and " +
+      "authenticated with it. By default, a process uses your own secret, in " +
+      "~/.config/mpcomm/secret, and creates that file if it is missing. So one machine, or " +
+      "several with one home folder, need no set-up.",
   ),
-  heading("To close a group"),
+  heading("Choosing the secret"),
   items(
-    ["1", "Create a secret: mpcomm secret > group.key. Only you can read that file."],
     [
-      "2",
-      "Copy it to each machine of the group, for example with scp. Or type the same passphrase on " +
-      "each: mpcomm secret --passphrase > group.key.",
+      "another machine",
+      "Run mpcomm secret show here, and paste its line there. Or type the same passphrase into " +
+      "mpcomm secret set --passphrase on each machine.",
     ],
     [
-      "3",
-      "Start every command with --secret-file group.key, or set the variable MPCOMM_SECRET_FILE to " +
-      "its path. manager then listens for other machines.",
+      "a separate group",
+      "Whoever has your secret can join all your groups. So for a group with other people, run " +
+      "mpcomm secret > group.key, and start every command with --secret-file group.key, or set " +
+      "MPCOMM_SECRET_FILE to its path. A file that every user can read is refused.",
+    ],
+    [
+      "an open group",
+      "With --secret-file none, anybody who reaches a port can take part and read the messages. " +
+      "It is for clients without encryption, and for packet captures.",
     ],
   ),
   paragraph(
     "A process without the right secret is rejected, and both sides report it. To change the " +
-      "secret, restart the whole group. lab --inventory and deploy create a secret automatically.",
+      "secret, restart the whole group. lab and deploy up create a secret of their own.",
   ),
   heading("What a secret doesn't protect against"),
   items(
@@ -71,25 +76,25 @@ export const blocks = [
   items(
     [
       "all commands",
-      "--advertise replaces the defaults below. A host on no interface, or a name for " +
-      "127.0.1.1, means all addresses.",
+      "--listen binds exactly its address. In --advertise and in a machines file, a host on no " +
+      "interface, or a name for 127.0.1.1, means all addresses.",
     ],
     [
       "manager",
-      "TCP, 127.0.0.1:5678 unless --listen says otherwise; 0.0.0.0:5678 in a closed group.",
+      "TCP, 0.0.0.0:5678 unless --listen says otherwise.",
     ],
     [
       "peer",
       "UDP for multicasts and TCP for backlogs, runs and logs, both on the host of --listen. By " +
       "default, any free ports of the address from which it connects to the manager; or of all " +
-      "addresses, if a closed group's manager runs on this machine and others reach it.",
+      "addresses, if the manager runs on this machine and others reach it.",
     ],
     [
       "compare",
       "Nothing. --live serves a page over unencrypted HTTP, at --live-listen or any free port of " +
-      "127.0.0.1. In a closed group, the page opens only with the link that it prints.",
+      "127.0.0.1. Unless the group is open, the page opens only with the link that it prints.",
     ],
-    ["--metrics", "HTTP at that address, open to all in closed groups too."],
+    ["--metrics", "HTTP at that address, without a secret."],
     ["lab", "All of the above, on 127.0.0.1 only, unless --live-listen says otherwise."],
     [
       "lab --inventory, deploy",
@@ -155,11 +160,12 @@ export const blocks = [
     ["user", "Run it as a separate user, not as root: it needs no privileged port."],
     [
       "files",
-      "The secret, stores (also on NATS) and logs are plain text. Your umask or the NATS login " +
-      "controls who can read stores and logs.",
+      "The secret, stores (also on NATS) and logs are plain text. Their files are created for you " +
+      "alone. On NATS, the login controls who can read a store.",
     ],
   ),
   examples({
-    "manager --secret-file group.key": "accepts members from every machine that has the file",
+    "manager --secret-file group.key":
+      "admits the processes that have this file, instead of your own secret",
   }),
 ];
