@@ -196,12 +196,12 @@ export const COMMANDS: CommandTable = {
   },
   "secret": {
     purpose: "operations",
-    brief: "Print a new secret",
+    brief: "Make a secret, or share yours with another machine",
     load: () => import("./src/cli/secret_command.ts"),
   },
   "secret show": {
     purpose: "operations",
-    brief: "Print the line that gives another machine your secret",
+    brief: "Print your secret as a line to paste",
     load: () => import("./src/cli/secret_show_command.ts"),
   },
   "secret set": {

@@ -6,7 +6,13 @@ import { externalHosts, isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts"
 import { isIP, resolveAll } from "./resolve.ts";
 import { identifyFromReply, identifyMpcommServer, probeServer } from "./server_probe.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
-import { connectError, NoHandshakeError, shortReason, WrongServerError } from "./tcp_errors.ts";
+import {
+  connectError,
+  HandshakeTimeoutError,
+  NoHandshakeError,
+  shortReason,
+  WrongServerError,
+} from "./tcp_errors.ts";
 
 /**
  * How long a connection attempt may be pending before the next address is tried in parallel (RFC
@@ -96,7 +102,7 @@ export async function openTcp(
     if (!authenticator?.cipher) return conn;
     return await handshake(conn, authenticator, signal).catch(async (error) => {
       throw signal.aborted
-        ? new NoHandshakeError(`it sent nothing for ${timeoutMs} ms`)
+        ? new HandshakeTimeoutError(`it sent nothing for ${timeoutMs} ms`)
         : await diagnoseHandshake(error, conn.remoteAddr, authenticator, peerIsServer);
     });
   } catch (error) {

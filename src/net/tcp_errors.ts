@@ -26,8 +26,11 @@ export class ListenError extends Error {
 /** Another kind of server has the port. The message describes it, as in "an HTTP server". */
 export class WrongServerError extends RejectedError {}
 
-/** A server has accepted the connection, but hasn't completed the handshake. It may be paused. */
+/** A server has accepted the connection, but hasn't completed the handshake. */
 export class NoHandshakeError extends Error {}
+
+/** The server has sent nothing, as a paused one does. */
+export class HandshakeTimeoutError extends NoHandshakeError {}
 
 /**
  * Returns how to end the process that holds the port, if the error or one of its causes is about a

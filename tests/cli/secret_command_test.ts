@@ -64,12 +64,12 @@ testWith("POSIX files")(
       /takes the name of a file, not the secret/,
     );
     await Deno.writeTextFile(file, line);
-    await Deno.chmod(file, 0o644);
-    const { stderr } = await runHere([...LIST, "--secret-file", file]);
-    assert.match(
-      stderr,
-      /warning: other users can read the secret in ".*group\.key": run chmod 600/,
-    );
+    for (const mode of [0o644, 0o444, 0o602]) {
+      await Deno.chmod(file, mode);
+      await refuses([...LIST, "--secret-file", file], /group\.key: every user .*chmod 600/);
+    }
+    await Deno.chmod(file, 0o440); // As systemd and Kubernetes pass it.
+    await refuses([...LIST, "--secret-file", file], /No manager/, 1);
     await refuses([...LIST, "--secret-file", `${file}.old`], /group\.key\.old: no such file/);
   },
 );

@@ -1,6 +1,8 @@
 /** How closed groups treat members and attackers, over real sockets. */
 
 import assert from "node:assert/strict";
+import { listMembers, ManagerUnavailableError } from "../../src/manager/host/manager_client.ts";
+import { ManagerServer } from "../../src/manager/host/manager_server.ts";
 import { Authenticator } from "../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { createGroupCipher } from "../../src/net/encrypted_stream.ts";
@@ -18,7 +20,10 @@ function newAuthenticator(
 ): { authenticator: Authenticator; lines: string[] } {
   const lines: string[] = [];
   const seal = secret === null ? null : createGroupCipher(new Uint8Array(32).fill(secret));
-  return { authenticator: new Authenticator(seal, (line) => lines.push(line)), lines };
+  return {
+    authenticator: new Authenticator(seal, ({ host, reason }) => lines.push(`${host} ${reason}`)),
+    lines,
+  };
 }
 
 async function echo(connection: TcpConnection): Promise<void> {
@@ -125,25 +130,57 @@ ioTest(
     await ask(server, newAuthenticator(8).authenticator, "again");
     await server.close();
     assert.deepEqual(lines, [
-      "127.0.0.1 has no secret, so it can't take part in this closed group",
-      "127.0.0.1 has another secret, so it can't take part",
+      "127.0.0.1 open",
+      "127.0.0.1 foreign",
     ]);
     assert.deepEqual(authenticator.refusalCounts, { open: 1, foreign: 2 });
     assert.equal(server.counters.accepted, 0);
   },
 );
 
-ioTest("an open server and a closed client find out why they can't talk", async () => {
+ioTest("a client reports each kind of mismatch with its server", async () => {
+  for (
+    const [ours, theirs, reason] of [[7, null, "open"], [null, 7, "sealed"], [
+      7,
+      8,
+      "foreign",
+    ]] as const
+  ) {
+    const manager = await ManagerServer.listen(LOOPBACK, newAuthenticator(theirs));
+    const { authenticator, lines } = newAuthenticator(ours);
+    await assert.rejects(
+      listMembers(manager.address, { authenticator }),
+      (error) => !(error instanceof ManagerUnavailableError),
+    );
+    await manager.close();
+    assert.deepEqual(lines, [`127.0.0.1 ${reason}`]);
+  }
+});
+
+ioTest("a server that closes every connection isn't taken for an open one", async () => {
+  const proxy = await TcpServer.listen(LOOPBACK, () => Promise.resolve());
+  const { authenticator, lines } = newAuthenticator(7);
+  await assert.rejects(listMembers(proxy.address, { authenticator }), ManagerUnavailableError);
+  await proxy.close();
+  assert.deepEqual(lines, []);
+});
+
+Deno.test("each address is notified once a second, and strangers don't end the warnings", () => {
+  let now = 0;
+  using cleanup = new DisposableStack();
+  cleanup.adopt(performance.now, (original) => performance.now = original);
+  performance.now = () => now;
   const { authenticator, lines } = newAuthenticator(null);
-  const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
-  assert.match(
-    String(await ask(server, newAuthenticator(7).authenticator, "hello")),
-    /it may have no secret/,
-  );
-  await server.close();
-  assert.deepEqual(lines, [
-    "127.0.0.1 has a secret, and this process has none: give it with --secret-file",
-  ]);
+  const isNotified = (port: number) =>
+    authenticator.takeNotice({ transport: "udp", hostname: "10.0.0.1", port }, "sealed") !== null;
+  for (; now < 10_000; now += 1000) {
+    assert.deepEqual([isNotified(1), isNotified(1), isNotified(2)], [true, false, true]);
+  }
+  for (let i = 0; i < 250; i++) authenticator.recordRefusal(`10.1.0.${i}`, "sealed");
+  assert.equal(lines.length, 100);
+  now += 60_000;
+  authenticator.recordRefusal("10.0.0.1", "sealed");
+  assert.equal(lines.at(-1), "10.0.0.1 sealed");
 });
 
 ioTest(
@@ -262,15 +299,15 @@ ioTest("sealed datagrams arrive in both directions", async () => {
 
 ioTest("sockets with mismatched secrets warn once, on both sides", async () => {
   const cases = [
-    [7, null, /has no secret, so it can't take part/, /has a secret, and this process has none/],
-    [null, 7, /has a secret, and this process has none/, /has no secret, so it can't take part/],
-    [8, 7, /has another secret/, /has another secret/],
+    [7, null, /open/, /sealed/],
+    [null, 7, /sealed/, /open/],
+    [8, 7, /foreign/, /foreign/],
   ] as const;
   for (const [mine, theirs, here, there] of cases) {
     const changed = Promise.withResolvers<void>();
     const lines: string[] = [];
-    const notify = (line: string) => {
-      lines.push(line);
+    const notify = ({ reason }) => {
+      lines.push(reason);
       if (lines.length === 2) changed.resolve();
     };
     await using sockets = new Sockets();

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { newSecret } from "../../src/net/secret_file.ts";
 import { fileHolderHint, portHolderHint } from "../../src/os/resource_holder.ts";
 import { RunningProcess, runToEnd } from "../cli/processes.ts";
 import { freePort } from "../free_ports.ts";
@@ -83,10 +82,7 @@ for (const group of ["open", "closed"]) {
     using folder = new TemporaryFolder();
     const { start } = withMachines(`${folder}`);
     const args = ["tokenring", "a", "--start-quorum", "all"];
-    if (group === "closed") {
-      Deno.writeTextFileSync(`${folder}/group.key`, newSecret(null), { mode: 0o600 });
-      args.push("--secret-file", "group.key");
-    }
+    if (group === "open") args.push("--secret-file", "none");
     await using first = start(...args);
     await first.complaint(/needs all machines/);
     assert.doesNotMatch(first.stderr, /warning/);

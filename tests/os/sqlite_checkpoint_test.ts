@@ -8,6 +8,7 @@ import { RunningProcess } from "../cli/processes.ts";
 import { freePort } from "../free_ports.ts";
 import { DurableMembers } from "../member/cli/durable_members.ts";
 import { put, untilDelivered, untilView } from "../member/cli/member_processes.ts";
+import { ownAuthenticator } from "../own_secret.ts";
 import { canRun, testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
@@ -48,7 +49,7 @@ for (const [when, messageCount] of [["while it runs", 5], ["as it stops", 0]] as
       { prefix: withFailingSyncs(path) },
     );
     await coordinator.event("listening");
-    const client = new CoordinatorClient(address);
+    const client = new CoordinatorClient(address, ownAuthenticator());
     await client.send({ type: "register", request: "r", id: "ada", address, takeOver: false });
     const payload = new Uint8Array(MESSAGE_BYTES);
     for (let i = 0; i < messageCount; i++) {

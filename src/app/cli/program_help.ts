@@ -23,7 +23,7 @@ const PURPOSE_TITLES: Readonly<Record<Purpose, string>> = {
 };
 
 /** What `mpcomm --help` lists beside the assignments. One more wouldn't fit a screen of 24 rows. */
-const MAIN_COMMANDS = ["lab", "playground", "deploy", "test", "simulate", "report", "member"];
+const MAIN_COMMANDS = ["lab", "playground", "deploy", "test", "simulate", "member", "secret"];
 
 /** Returns the page of `mpcomm --help`: the main commands, without their subcommands. */
 export function formatProgramHelp(table: CommandTable, layout: HelpLayout): string {

@@ -7,6 +7,7 @@ import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { RejectedError } from "../../net/authenticator.ts";
+import { NoHandshakeError } from "../../net/tcp_errors.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
 import { assertSupportsStartQuorum, RingClient } from "../host/ring_client.ts";
 import { computeRingId, localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
@@ -119,7 +120,9 @@ async function checkNode(
   deadNames: readonly string[] | undefined,
 ): Promise<RingNodeAddress> {
   const client = await RingClient.connect(nodeAddress).catch((error) => {
-    if (error.cause instanceof RejectedError) throw error;
+    if (error.cause instanceof RejectedError || error.cause instanceof NoHandshakeError) {
+      throw error;
+    }
     const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
     throw new Error(`${(error as Error).message}: run ${nodeAddress.node} first${hint}`, {
       cause: error,

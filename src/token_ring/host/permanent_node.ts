@@ -5,8 +5,9 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { RejectedError } from "../../net/authenticator.ts";
 import { identifyServer } from "../../net/identify_server.ts";
-import { isUnreachable, portInUseHint } from "../../net/tcp_errors.ts";
+import { isUnreachable, NoHandshakeError, portInUseHint } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
 import { isAddressInUse, localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
@@ -78,8 +79,9 @@ async function probePortOwner(
   try {
     client = await RingClient.connect(address);
   } catch (error) {
-    // A suspended process doesn't finish the handshake of a closed group.
-    return isUnreachable((error as Error).cause ?? error) ? "unknown" : "nobody";
+    const { cause = error } = error as Error;
+    if (cause instanceof RejectedError) return "permanent";
+    return cause instanceof NoHandshakeError || isUnreachable(cause) ? "unknown" : "nobody";
   }
   try {
     const status = await client.tryStatus();

@@ -8,6 +8,7 @@ import type { Millis } from "../../base/process.ts";
 import { RejectedError } from "../../net/authenticator.ts";
 import { bind } from "../../net/bind.ts";
 import { identifyServer } from "../../net/identify_server.ts";
+import { HandshakeTimeoutError, NoHandshakeError } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
 import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
@@ -88,10 +89,11 @@ export class RingConnector {
         if (!isAddressInUse(error)) throw error;
         const address = await localNodeAddress({ ...options, ...settings });
         const adoptsLease = options.leaseMs === undefined;
-        const client = await RingClient.connect({ ...address, adoptsLease }).catch(
-          nullUnlessRejected,
-        );
-        if (client !== null) return await this.#useNode(client, onOverdue);
+        const client = await RingClient.connect({ ...address, adoptsLease }).catch((e: Error) => e);
+        if (client instanceof RingClient) return await this.#useNode(client, onOverdue);
+        if (client.cause instanceof RejectedError) throw client;
+        if (client.cause instanceof HandshakeTimeoutError) onOverdue(client.message);
+        if (client.cause instanceof NoHandshakeError) return null;
         if (attempts >= MAX_ATTEMPTS) {
           const serverDescription = await identifyServer(address.address, options.authenticator) ??
             "something other than a node of this ring";

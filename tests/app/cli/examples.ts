@@ -5,11 +5,8 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { SECRET_VARIABLE } from "../../../src/cli/secret_option.ts";
-import { newSecret } from "../../../src/net/secret_file.ts";
 import { masked, MEASURED, type Varying } from "../../cli/masked_output.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
-import { isSampled } from "../../effort.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";
 import { has } from "../../requirements.ts";
@@ -132,16 +129,11 @@ function wordsFor(name: string): readonly string[] {
   return isLab ? [Deno.execPath(), "run", "--quiet", "--allow-all", LAB_HERE] : mpcommWords();
 }
 
-/**
- * Runs an example as its reader does: on the PATH is an `mpcomm`, and otherwise the system's tools. In a
- * closed group, all commands know the secret from a variable.
- */
-async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
+/** Runs an example as its reader does: on the PATH is an `mpcomm`, and otherwise the system's tools. */
+async function runScript(name: string): Promise<Outcome> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-examples-" });
   try {
     const words = wordsFor(name).map(quoteForShell).join(" ");
-    const secretFile = `${folder}/group.key`;
-    await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
     writeExecutable(`${folder}/mpcomm`, `#!/bin/sh\nexec ${words} "$@"\n`);
     const { code, stdout, stderr } = await new Deno.Command("sh", {
       args: ["-ec", commandsFor(name)],
@@ -149,7 +141,7 @@ async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
       env: {
         PATH: `${folder}:${TOOLS}`,
         TMPDIR: folder,
-        [SECRET_VARIABLE]: isClosed ? secretFile : "",
+        XDG_CONFIG_HOME: folder,
       },
     }).output();
     const left = [...Deno.readDirSync(folder)].map((entry) => entry.name).sort();
@@ -161,28 +153,19 @@ async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
   }
 }
 
-/**
- * Declares tests for each example of a shard: in an open group and, if it uses the network, in a
- * closed one.
- */
+/** Declares a test for each example of a shard. */
 export function testExamples(share: keyof typeof SHARES): void {
-  for (const name of SHARES[share]) {
-    // These two use the same commands, so CI runs one in each kind of group.
-    if (isSampled(name !== "15_counter")) testExample(name, false);
-    if (share === "simulator" || share === "tester") continue;
-    if (isSampled(name !== "14_store")) testExample(name, true);
-  }
+  for (const name of SHARES[share]) testExample(name);
 }
 
-function testExample(name: string, isClosed: boolean): void {
+function testExample(name: string): void {
   const reason = hindrance(name);
   const skipped = reason === null ? "" : ` (skipped: ${reason})`;
-  const where = isClosed ? ", also in a closed group" : "";
   ioTest({
-    name: `the example ${name} prints what it says${where}${skipped}`,
+    name: `the example ${name} prints what it says${skipped}`,
     ignore: reason !== null,
     async fn() {
-      const { code, stdout, stderr } = await runScript(name, isClosed);
+      const { code, stdout, stderr } = await runScript(name);
       assert.equal(stderr.replace(LOAD_WARNINGS, ""), "");
       assert.equal(code, EXIT_CODES[name] ?? 0);
       assert.deepEqual(masked(stdout, VARIES), masked(outputOf(name), VARIES));

@@ -135,6 +135,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "playground": ["--out FILE"],
   "secret": ["--passphrase"],
+  "secret set": ["--passphrase"],
   "simulate order": [
     ...PLAN,
     "--time DURATION",

@@ -10,7 +10,7 @@ const LAN = ["--topology", "lan"];
 
 ioTest("hostile input at every port is counted and dropped, and the run holds", async () => {
   await using tap = DatagramTap.open();
-  await using group = await Group.start(LAN, [...LAN, "--advertise", tap.address], LAN);
+  await using group = await Group.startOpen(LAN, [...LAN, "--advertise", tap.address], LAN);
   tap.forwardTo(await addressOf(group.peers[1]!));
   const sockets = await Promise.all(group.peers.map((peer) => addressOf(peer)));
   const controls = await Promise.all(
@@ -57,7 +57,7 @@ ioTest("hostile input at every port is counted and dropped, and the run holds", 
 
 ioTest("a group survives malformed messages from one of its own members", async () => {
   await using tap = DatagramTap.open();
-  await using group = await Group.start(LAN, [...LAN, "--advertise", tap.address], LAN);
+  await using group = await Group.startOpen(LAN, [...LAN, "--advertise", tap.address], LAN);
   tap.forwardTo(await addressOf(group.peers[1]!));
   const sockets = await Promise.all(group.peers.map((peer) => addressOf(peer)));
   const enough = tap.more(50);

@@ -3,6 +3,7 @@ import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
 import { assertRefused, portInUse, type PrintedEvent, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { assertFifo, begun, Chats, delivered, inViewOf, linesOf } from "./chats.ts";
@@ -198,7 +199,7 @@ ioTest("a second process with a live member's name is refused, and exits", async
 
 ioTest("with a manager the first member starts alone, and others join later", async () => {
   await using running = new AsyncDisposableStack();
-  const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
+  const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 }, ownSecret());
   running.defer(() => manager.close());
   const address = `127.0.0.1:${manager.address.port}`;
   const start = (name: string, ...args: string[]) =>

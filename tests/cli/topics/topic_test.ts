@@ -162,7 +162,7 @@ Deno.test("the example file in the topic topology is valid", async () => {
 
 ioTest("the topic security names the addresses that are taken by default", async () => {
   const page = await pageOf("security");
-  const [, address] = /default: (127[\d.:]+\d)/.exec(await printed(["manager", "--help-all"]))!;
+  const [, address] = /default: ([\d.]+:\d+)/.exec(await printed(["manager", "--help-all"]))!;
   assert.ok(page.includes(address), address);
 });
 

@@ -3,6 +3,7 @@ import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { lastScreen, ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { RunningProcess, runsOf } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { ACCEPTED, END, FakePeer, handOver } from "../host/fake_peer.ts";
@@ -17,22 +18,27 @@ async function withForgedPeers(test: (group: Group) => Promise<void>): Promise<v
   await using peers = new AsyncDisposableStack();
   for (const name of ["a", "b"]) {
     const peer = peers.use(
-      await FakePeer.open(name, async (say, { process, order }) => {
-        const at = Date.now();
-        await say(ACCEPTED);
-        if (order === ENDLESS_ORDER) return;
-        const chunks = handOver(process, (journal) => {
-          journal.multicast(1, 1, at, 4);
-          journal.receive(1 - process, 1, 2, at + 1);
-          journal.deliver(process, 1, NaN, at + 2);
-          journal.deliver(1 - process, 1, NaN, at + 3);
-        });
-        for (const chunk of chunks) await say(chunk);
-        await say(END);
-      }),
+      await FakePeer.open(
+        name,
+        async (say, { process, order }) => {
+          const at = Date.now();
+          await say(ACCEPTED);
+          if (order === ENDLESS_ORDER) return;
+          const chunks = handOver(process, (journal) => {
+            journal.multicast(1, 1, at, 4);
+            journal.receive(1 - process, 1, 2, at + 1);
+            journal.deliver(process, 1, NaN, at + 2);
+            journal.deliver(1 - process, 1, NaN, at + 3);
+          });
+          for (const chunk of chunks) await say(chunk);
+          await say(END);
+        },
+        {},
+        ownSecret(),
+      ),
     );
     const { ageMs: _, ...registrant } = peer.member;
-    const registration = await Registration.open(group.manager.address, registrant);
+    const registration = await Registration.open(group.manager.address, registrant, ownSecret());
     peers.defer(() => registration.close());
   }
   await test(group);
@@ -87,7 +93,7 @@ ioTest(
     withForgedPeers(async ({ address }) => {
       const compare = startHere(["compare", "--manager", address, ...COMPARE, "--live", "--json"]);
       const url = String((await compare.event("live"))["url"]);
-      const printed = await (await fetch(new URL("/events", url))).text();
+      const printed = await (await fetch(new URL("events", url))).text();
       assert.match(printed, /"type":"verdict".*"total":"violated"/);
       assert.match(printed, /"type":"report"/);
       assert.equal((await compare.end()).code, 3);

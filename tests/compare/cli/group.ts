@@ -16,6 +16,7 @@ import {
 } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
+import { OPEN, ownSecret } from "../../own_secret.ts";
 import type { DatagramTap } from "./datagram_tap.ts";
 
 /**
@@ -24,6 +25,7 @@ import type { DatagramTap } from "./datagram_tap.ts";
  */
 export class Group implements AsyncDisposable {
   readonly #running: AsyncDisposableStack;
+  readonly #secretArgs: readonly string[];
   readonly manager: ManagerServer;
   readonly peers: readonly Program[];
 
@@ -32,21 +34,36 @@ export class Group implements AsyncDisposable {
    * registered.
    */
   static async start(...peerArgs: readonly (readonly string[])[]): Promise<Group> {
+    return await Group.#start(false, peerArgs);
+  }
+
+  /** Like `start`, without encryption, so that a test can read and write the wire format. */
+  static async startOpen(...peerArgs: readonly (readonly string[])[]): Promise<Group> {
+    return await Group.#start(true, peerArgs);
+  }
+
+  static async #start(isOpen: boolean, peerArgs: readonly (readonly string[])[]): Promise<Group> {
     await using running = new AsyncDisposableStack();
-    const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
+    const secretArgs = isOpen ? OPEN : [];
+    const manager = await ManagerServer.listen(
+      { host: "127.0.0.1", port: 0 },
+      isOpen ? {} : ownSecret(),
+    );
     running.defer(() => manager.close());
     const peers = peerArgs.map((args, p) =>
-      running.use(startHere([...peerWords(manager), "--name", `p${p}`, ...args]))
+      running.use(startHere([...peerWords(manager), "--name", `p${p}`, ...secretArgs, ...args]))
     );
     await Promise.all(peers.map((peer) => peer.event("listening")));
-    return new Group(running.move(), manager, peers);
+    return new Group(running.move(), manager, peers, secretArgs);
   }
 
   private constructor(
     running: AsyncDisposableStack,
     manager: ManagerServer,
     peers: readonly Program[],
+    secretArgs: readonly string[],
   ) {
+    this.#secretArgs = secretArgs;
     this.#running = running;
     this.manager = manager;
     this.peers = peers;
@@ -59,26 +76,33 @@ export class Group implements AsyncDisposable {
 
   /** Starts one more peer. */
   join(...args: string[]): Program {
-    return this.#running.use(startHere([...peerWords(this.manager), ...args]));
+    return this.#running.use(startHere([...peerWords(this.manager), ...this.#secretArgs, ...args]));
   }
 
   /** Registers a peer that isn't there any more. */
   async registerDead(name: string): Promise<void> {
     const nowhere = { host: "127.0.0.1", port: freePort() };
     const registrant = { name, udp: nowhere, control: nowhere, region: null };
-    const registration = await Registration.open(this.manager.address, registrant);
+    const registration = await Registration.open(this.manager.address, registrant, ownSecret());
     this.#running.defer(() => registration.close());
   }
 
   /** Starts one more peer as a process of its own. */
   startPeer(...args: string[]): RunningProcess {
-    const words = [...peerWords(this.manager), ...args];
+    const words = [...peerWords(this.manager), ...this.#secretArgs, ...args];
     return this.#running.use(RunningProcess.start(words));
   }
 
   /** Lets a comparison server run to its end. */
   async compare(...args: string[]): Promise<Ending> {
-    return await runHere(["compare", "--manager", this.address, "--json", ...args]);
+    return await runHere([
+      "compare",
+      "--manager",
+      this.address,
+      "--json",
+      ...this.#secretArgs,
+      ...args,
+    ]);
   }
 
   /** Asserts that a comparison's one run keeps all that its order promises, in all rounds. */
@@ -91,14 +115,21 @@ export class Group implements AsyncDisposable {
   /** Starts a comparison server. */
   startCompareHere(...args: string[]): Program {
     return this.#running.use(
-      startHere(["compare", "--manager", this.address, "--json", ...args]),
+      startHere(["compare", "--manager", this.address, "--json", ...this.#secretArgs, ...args]),
     );
   }
 
   /** Starts a comparison server as a process of its own. */
   startCompare(...args: string[]): RunningProcess {
     return this.#running.use(
-      RunningProcess.start(["compare", "--manager", this.address, "--json", ...args]),
+      RunningProcess.start([
+        "compare",
+        "--manager",
+        this.address,
+        "--json",
+        ...this.#secretArgs,
+        ...args,
+      ]),
     );
   }
 

@@ -7,6 +7,7 @@ import { buildMulticastReport } from "../../../src/multicast/cli/multicast_repor
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { finishedRun } from "../../report/page/live_feed.ts";
 import { Waiter } from "../../waiter.ts";
@@ -19,15 +20,18 @@ interface Setting extends Partial<Omit<TerminalOptions, "streams">> {
   readonly streams?: FakeStreams;
   readonly host?: string;
   readonly waitMs?: number;
+  readonly isClosed?: boolean;
 }
 
 /** A show that ends with the test. */
-async function open({ streams = new FakeStreams(), host, waitMs = 0, ...rest }: Setting = {}) {
+async function open(
+  { streams = new FakeStreams(), host, waitMs = 0, isClosed, ...rest }: Setting = {},
+) {
   const terminal = new Terminal({ command: "mpcomm", color: false, streams, ...rest });
   const liveListen = host === undefined ? undefined : { host, port: 0 };
   const show = await LivePage.open(
     { live: true, liveListen, liveWaitMs: waitMs },
-    new Authenticator(),
+    isClosed ? ownAuthenticator() : new Authenticator(),
     terminal,
   );
   const url = /http:\S+/.exec(streams.out)?.[0] ?? "";
@@ -214,12 +218,12 @@ ioTest("an attending user gets the Ctrl-C hint, even with --quiet", async () => 
 
 ioTest("an exposed page causes a warning", async () => {
   for (
-    const [host, warning] of [["0.0.0.0", /^mpcomm: warning: .*0\.0\.0\.0/], [
+    const [host, warning] of [["0.0.0.0", /^mpcomm: warning: the live page isn't encrypted/], [
       "127.0.0.1",
       /^$/,
     ]] as const
   ) {
-    await using live = await open({ host });
+    await using live = await open({ host, isClosed: true });
     assert.match(live.streams.err, warning);
   }
 });

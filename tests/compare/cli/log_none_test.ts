@@ -4,6 +4,7 @@ import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { assertClean, runsOf } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { assertNothingViolated, Group, plain } from "./group.ts";
 
@@ -178,13 +179,14 @@ async function startStrangePeer(manager: string, more: object): Promise<AsyncDis
       const traffic = { datagrams: 0, bytes: 0, malformed: 0, corrupted: 0, retransmitted: 0 };
       await connection.send({ type: "end", complete: true, waitingFor: [], ...traffic, ...more });
     }
-  });
+  }, ownSecret());
   stack.defer(() => server.close());
   const { address } = server;
   const registration = await Registration.open(
     { host: "127.0.0.1", port: Number(manager.split(":")[1]) },
     { name: "strange", udp: address, control: address, region: null },
     { onState: () => {} },
+    ownSecret(),
   );
   stack.defer(() => registration.close());
   return stack.move();

@@ -11,7 +11,7 @@ import {
   type EndReply,
   type StartRequest,
 } from "../../../src/multicast/wire/control_messages.ts";
-import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { type ServerOptions, TcpServer } from "../../../src/net/tcp_server.ts";
 import { journalChunks } from "../../../src/peer/host/journal_transfer.ts";
 
 /** What a peer does when a run starts; `say` resolves when the message is on its way. */
@@ -41,6 +41,7 @@ export class FakePeer implements AsyncDisposable {
     name: string,
     script: PeerScript,
     more: Partial<Member> = {},
+    options: ServerOptions = {},
   ): Promise<FakePeer> {
     const server = await TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
       for await (const message of connection) {
@@ -53,7 +54,7 @@ export class FakePeer implements AsyncDisposable {
         // Further requests may come before it has said everything.
         void script((reply) => connection.send(reply), request);
       }
-    });
+    }, options);
     const peer = new FakePeer(name, server, more);
     return peer;
   }

@@ -11,6 +11,7 @@ import { call } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { type Ending, runToEnd } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
@@ -59,7 +60,7 @@ for (const [from, to] of [["file", "file"], ["file", "nats"], ["nats", "file"], 
       const [ada, ben] = await group.startAll("ada", "ben");
       await runCommands(ben!, "disconnect");
       const send = (request: string) =>
-        new CoordinatorClient(group.addresses)
+        new CoordinatorClient(group.addresses, ownAuthenticator())
           .send({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
       await send("saved");
       await succeeds("backup", backup, "--store", wordsOf(from)[1]!);

@@ -9,6 +9,7 @@ import { assertRefused, type Program, RunningProcess, runToEnd } from "../../cli
 import { inFolder } from "../../cli/reports.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -26,7 +27,7 @@ async function addressOf(coordinator: Program): Promise<string> {
 
 async function clientOf(coordinator: Program): Promise<CoordinatorClient> {
   const [host, port] = (await addressOf(coordinator)).split(":");
-  return new CoordinatorClient({ host: host!, port: Number(port) });
+  return new CoordinatorClient({ host: host!, port: Number(port) }, ownAuthenticator());
 }
 
 /** Nothing listens there, so the member is online but not connected. */

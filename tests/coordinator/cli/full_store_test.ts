@@ -10,6 +10,7 @@ import { RunningProcess } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -35,7 +36,7 @@ for (const cause of ["the disk is full", "the file size limit"]) {
       const args = ["--pid", String(coordinator.pid), `--fsize=${SIZE_BYTES}`];
       assert.ok((await new Deno.Command("prlimit", { args }).output()).success);
     }
-    const client = new CoordinatorClient(address);
+    const client = new CoordinatorClient(address, ownAuthenticator());
     const msend = () =>
       client.send({
         type: "msend",

@@ -12,6 +12,7 @@ import {
 } from "../../../src/persistent/protocol/messages.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
@@ -105,7 +106,7 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
   await runCommands(ben!, "disconnect");
   const texts = ["one", "two", "three"];
   const send = (request: string) =>
-    new CoordinatorClient(group.addresses)
+    new CoordinatorClient(group.addresses, ownAuthenticator())
       .send({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
   const first = await send("one");
   for (const [i, [from, to]] of [[file, cluster.words()], [cluster.words(), file]].entries()) {
@@ -118,7 +119,11 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
     assert.deepEqual(await send("one"), first);
     // A copy renumbers its answers, so it can't tell which ones it lacks.
     const retry = { type: "disconnect", request: "lost", id: "ben", since: 2 } as const;
-    assert.ok(isOutcomeUnknown(await new CoordinatorClient(group.addresses).send(retry)));
+    assert.ok(
+      isOutcomeUnknown(
+        await new CoordinatorClient(group.addresses, ownAuthenticator()).send(retry),
+      ),
+    );
     await send(texts[i + 1]!);
     await got(ada!, texts[i + 1]!);
   }

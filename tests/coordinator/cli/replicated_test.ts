@@ -9,6 +9,7 @@ import { MAX_PAYLOAD_BYTES } from "../../../src/persistent/protocol/messages.ts"
 import { runHere } from "../../cli/run_here.ts";
 import { concurrentTests } from "../../concurrent_tests.ts";
 import { effort } from "../../effort.ts";
+import { ownAuthenticator, ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
@@ -40,7 +41,9 @@ withServer(
     const [ada, ben] = await group.startAll("ada", "ben");
     await runCommands(ben!, "disconnect");
     const ask = (i: number, request: string) =>
-      new CoordinatorClient(group.addresses[i]!).send(msend(request, "ada", request));
+      new CoordinatorClient(group.addresses[i]!, ownAuthenticator()).send(
+        msend(request, "ada", request),
+      );
     const answers = [await ask(0, "one"), await ask(1, "two"), await ask(2, "three")];
     for (let round = 0; round < 2; round++) await group.kill(await group.leader());
     const last = await group.leader();
@@ -61,7 +64,7 @@ withServer("a leader that was stopped answers nothing from what it knew", async 
   await group.coordinators[1 - old]!.event("role", ({ role }) => role === "leader");
   const [ada] = await group.startAll("ada");
   // It doesn't know Ada, and would refuse her.
-  const answer = new CoordinatorClient(group.addresses[old]!)
+  const answer = new CoordinatorClient(group.addresses[old]!, ownAuthenticator())
     .send(msend("r", "ada", "hello"), { timeoutMs: 300_000 });
   stopped.kill("SIGCONT");
   assert.equal((await answer).type, "ok");
@@ -97,7 +100,10 @@ withServer("the largest messages go through a follower, and outlive all", async 
   const [member] = await group.startAll(id);
   await runCommands(member!, "disconnect");
   const [ada] = await group.startAll("ada");
-  const follower = new CoordinatorClient(group.addresses[1 - await group.leader()]!);
+  const follower = new CoordinatorClient(
+    group.addresses[1 - await group.leader()]!,
+    ownAuthenticator(),
+  );
   const texts = ["a", "b", "c"].map((letter) => letter.repeat(MAX_PAYLOAD_BYTES));
   for (const text of texts) {
     assert.equal((await follower.send(msend("€".repeat(63) + text[0], "ada", text))).type, "ok");
@@ -122,7 +128,7 @@ withServer("a follower treats a client as the leader does", async (cluster) => {
   assert.equal((decodeValue(bytes.subarray(4)) as { type: string }).type, "ok");
   assert.deepEqual((await group.status()).members[0]!.address, { host: "127.0.0.1", port: 9 });
 
-  using connection = await connectTcp("coordinator", address);
+  using connection = await connectTcp("coordinator", address, ownSecret());
   await connection.send({ type: "msend", request: "m", id: "a" });
   assert.match((await connection.receive() as { reason: string }).reason, /Field payload/);
   assert.equal(await connection.receive(), undefined);
@@ -148,7 +154,7 @@ withServer("without servers nothing is acknowledged, and status says why", async
   await leader.event("role", ({ role }) => role === "leader");
   const roles = leader.events("role").length;
   await cluster.killServer(0);
-  const answer = new CoordinatorClient(group.addresses)
+  const answer = new CoordinatorClient(group.addresses, ownAuthenticator())
     .send(msend("r", "ada", "hello"), { timeoutMs: 300_000 });
   await group.coordinators[follower]!.event("store", ({ works }) => works === false);
   await leader.count("role", roles + 1); // Until it resigns, it gives an answer of its own.
@@ -205,7 +211,7 @@ withServer("only the leader has metrics of the group", async (cluster) => {
 withServer("a leader whose servers are silent says so when it is asked", async (cluster) => {
   await using group = await ReplicatedGroup.startOn(cluster, 1);
   cluster.servers[0]!.kill("SIGSTOP");
-  using connection = await connectTcp("coordinator", group.addresses[0]!);
+  using connection = await connectTcp("coordinator", group.addresses[0]!, ownSecret());
   await connection.send({ type: "status" });
   const { reason } = await connection.receive() as { reason: string };
   assert.match(reason, /^The leading coordinator waits for its store: /);
@@ -228,7 +234,7 @@ withServer("a follower that can't reach the leader suggests --advertise", async 
   const stale = ["--advertise", formatAddress(group.addresses[2]!)];
   await (await group.startCoordinator(0, [...cluster.words(), ...stale])).event("role");
   await (await group.startCoordinator(1)).event("role");
-  using connection = await connectTcp("coordinator", group.addresses[1]!);
+  using connection = await connectTcp("coordinator", group.addresses[1]!, ownSecret());
   await connection.send({ type: "status" });
   const { reason } = await connection.receive() as { reason: string };
   assert.match(reason, /^No leading coordinator at .* restart it with --advertise/);

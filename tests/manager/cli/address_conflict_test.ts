@@ -4,14 +4,13 @@ import assert from "node:assert/strict";
 import { type Address, formatAddress } from "../../../src/base/address.ts";
 import { sendManagerRequest } from "../../../src/manager/host/manager_client.ts";
 import { type ManagerOptions, ManagerServer } from "../../../src/manager/host/manager_server.ts";
-import { newSecret } from "../../../src/net/secret_file.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { RunningProcess } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { inTime } from "../../waiter.ts";
 
 const loopback = (port: number): Address => ({ host: "127.0.0.1", port });
@@ -37,6 +36,7 @@ async function startManager(options: ManagerOptions = {}) {
   let onJoined = () => {};
   const server = await ManagerServer.listen(loopback(0), {
     ...options,
+    ...ownSecret(),
     onChange: ({ type }) => type === "joined" && onJoined(),
   });
   return {
@@ -49,7 +49,11 @@ async function startManager(options: ManagerOptions = {}) {
 
 /** Leaves the entry of a process that was killed, or that the test plays. */
 async function register(manager: Address, name: string, udp: Address, control = udp) {
-  await sendManagerRequest(manager, { type: "register", name, udp, control, region: null });
+  await sendManagerRequest(
+    manager,
+    { type: "register", name, udp, control, region: null },
+    ownSecret(),
+  );
 }
 
 async function assertRefused(newcomer, address: Address) {
@@ -87,20 +91,6 @@ for (const command of Object.keys(COMMANDS)) {
   });
 }
 
-ioTest("a running peer keeps its address in a group with a secret", async () => {
-  using folder = new TemporaryFolder();
-  const secret = ["--secret-file", `${folder}/group.key`, "--json"];
-  await Deno.writeTextFile(secret[1], newSecret(null), { mode: 0o600 });
-  await using manager = startHere(["manager", "--listen", "127.0.0.1:0", ...secret]);
-  const words = ["peer", "--manager", String((await manager.event("listening")).address)];
-  const address = loopback(freePort());
-  words.push("--advertise", formatAddress(address), ...secret);
-  await using first = startHere([...words, "--name", "ada"]);
-  await first.event("listening");
-  await using second = startHere([...words, "--name", "ben"]);
-  await assertRefused(second, address);
-});
-
 for (
   const [server, reply, isHolder] of [
     ["an old peer", { type: "error", reason: "Field type must be one of start, alive" }, true],
@@ -115,7 +105,7 @@ for (
     const other = await TcpServer.listen(loopback(0), async (connection) => {
       await connection.receive();
       if (reply !== null) await connection.send(reply);
-    });
+    }, ownSecret());
     stack.defer(() => other.close());
     await register(manager.address, "ada", other.address);
     await using peer = start("peer", manager.address, "ben", loopback(0), other.address);
@@ -134,7 +124,11 @@ ioTest("a peer whose lease has expired doesn't evict the new owner of its addres
   await stale.event("listening");
   // Once a renewal has reached this server instead of the manager, no other is in flight.
   const isCutOff = Promise.withResolvers<void>();
-  const outage = await TcpServer.listen(loopback(0), () => Promise.resolve(isCutOff.resolve()));
+  const outage = await TcpServer.listen(
+    loopback(0),
+    () => Promise.resolve(isCutOff.resolve()),
+    ownSecret(),
+  );
   await using _outage = { [Symbol.asyncDispose]: () => outage.close() };
   link.target = outage.address;
   await inTime(isCutOff.promise, "cut-off");

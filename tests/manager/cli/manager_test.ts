@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { readAddress } from "../../../src/base/address.ts";
-import { encodeFrame } from "../../../src/codec/framing.ts";
 import { sendManagerRequest } from "../../../src/manager/host/manager_client.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { assertRefused, type Ending, portInUse } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { addressOf, Group, plain, startManager } from "../../compare/cli/group.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 
@@ -100,10 +101,12 @@ testWith("POSIX signals")(
     await manager.event("member", ({ change, name }) => change === "left" && name === "p0");
 
     const idle = [address, String(control)].map((server) => untilClosed(server));
-    await untilClosed(address, encodeFrame("nonsense"));
+    using nonsense = await connectTcp("manager", readAddress(address)!, ownSecret());
+    await nonsense.send("nonsense");
+    while (await nonsense.receive() !== undefined);
     const nowhere = { host: "127.0.0.1", port: 9 };
     const silent = { name: "p1", udp: nowhere, control: nowhere, region: null };
-    await sendManagerRequest(readAddress(address)!, { type: "register", ...silent });
+    await sendManagerRequest(readAddress(address)!, { type: "register", ...silent }, ownSecret());
     assert.deepEqual(await names(address), ["p1", "p2"], "its lease is still on");
     await manager.event("member", ({ change, name }) => change === "expired" && name === "p1");
     assert.deepEqual(await names(address), ["p2"]);
@@ -124,10 +127,9 @@ ioTest("peers outlive their manager, and register with the next one at its addre
 });
 
 /** Connects, says this or nothing, and resolves when the server has had enough of it. */
-async function untilClosed(address: string, words?: Uint8Array): Promise<void> {
+async function untilClosed(address: string): Promise<void> {
   const { host: hostname, port } = readAddress(address)!;
   const connection = await Deno.connect({ hostname, port });
-  if (words !== undefined) await connection.write(words);
   await new Response(connection.readable).bytes();
 }
 

@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { decodeProbe, encodeProbe } from "../../../src/multicast/wire/probe_datagram.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
+import { OPEN } from "../../own_secret.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { inTime, poll } from "../../waiter.ts";
@@ -40,12 +41,12 @@ testWith("Unix sockets")(
 testWith("Unix sockets")(
   "a member echoes an earlier release's probe for jumbo frames",
   async () => {
-    await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
+    await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json", ...OPEN]);
     const at = String((await manager.event("listening")).address);
     const port = freePort();
     using folder = new TemporaryFolder();
     const path = `${folder}/socket`;
-    const words = ["--listen", `127.0.0.1:${port}`, "--socket", path];
+    const words = ["--listen", `127.0.0.1:${port}`, "--socket", path, ...OPEN];
     await using _member = startHere(["member", "--manager", at, "--group", "g", ...words]);
     const program = await poll(
       `socket at ${path}`,

@@ -6,6 +6,7 @@ import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { concurrentTests } from "../../concurrent_tests.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { has } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -226,7 +227,7 @@ ioTest("a removal spares the replacement that it names, even if that is unreacha
   const ports = { a: freePort(), b: freePort() };
   await using members = new Members(["--members", writeMembers(folder, ports)]);
   await members.start("a").event("waiting");
-  const options = { authenticator: undefined, timeoutMs: 60_000 };
+  const options = { authenticator: ownAuthenticator(), timeoutMs: 60_000 };
   const ask = (request) => sendMemberRequest({ host: LOCALHOST, port: ports.a }, request, options);
   const status = await ask({ type: "status" });
   assert.ok(status.type === "status");

@@ -6,6 +6,7 @@ import { CoordinatorHost } from "../../../src/coordinator/host/coordinator_host.
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { Programs } from "../../cli/nodes.ts";
+import { OPEN } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { FakeCoordinator } from "../host/fake_coordinator.ts";
 
@@ -38,7 +39,7 @@ async function startGroup(lostType: string | null) {
   );
   const programs = resources.use(new Programs());
   const logPath = `${programs.folder}/a.log`;
-  const words = ["participant", "--id", "a", "--log", logPath, "--json", "--coordinator"];
+  const words = ["participant", "--id", "a", "--log", logPath, "--json", ...OPEN, "--coordinator"];
   const run = (script: string) =>
     programs.run([...words, formatAddress(path.address), "--exec", script]).end();
   return { log, logPath, evictAnswers, run, [Symbol.asyncDispose]: () => resources.disposeAsync() };

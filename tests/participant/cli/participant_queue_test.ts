@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { formatAddress } from "../../../src/base/address.ts";
 import { ask, Programs } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { OPEN } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { FakeCoordinator, ok } from "../host/fake_coordinator.ts";
@@ -89,6 +90,7 @@ ioTest("a queue that can't be sent holds back msend, fails quit, and is tried ag
       "--json",
       "--coordinator",
       formatAddress(coordinator.address),
+      ...OPEN,
       "--exec",
       script,
     ]);

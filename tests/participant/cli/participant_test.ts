@@ -6,6 +6,7 @@ import { ask } from "../../cli/nodes.ts";
 import { assertRefused, type Program, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
@@ -322,7 +323,7 @@ ioTest(
   "an absent coordinator is reported after a while, and so is another kind of server",
   async () => {
     using folder = new TemporaryFolder();
-    const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
+    const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 }, ownSecret());
     await using _ = { [Symbol.asyncDispose]: () => manager.close() };
     const words = (address: string) => [
       "participant",

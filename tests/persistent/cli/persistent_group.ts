@@ -14,6 +14,7 @@ import { ask, Programs } from "../../cli/nodes.ts";
 import { type PrintedEvent, type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownAuthenticator } from "../../own_secret.ts";
 import { BOUND_MS, poll } from "../../waiter.ts";
 
 /** A line of a participant's log. */
@@ -35,10 +36,10 @@ export class PersistentGroup extends Programs {
   readonly address: Address = { host: "127.0.0.1", port: freePort() };
   /** The addresses of all coordinators. */
   readonly addresses: readonly Address[] = [this.address];
-  /** The group's secret, or null for an open group. */
+  /** The value of `--secret-file`; null for the default. */
   secretFile: string | null = null;
   readonly #tdSeconds: number;
-  #authenticator?: Authenticator;
+  #authenticator = ownAuthenticator();
   #coordinator!: Program;
 
   /** Starts a coordinator with an empty store. */
@@ -51,7 +52,14 @@ export class PersistentGroup extends Programs {
     return await new PersistentGroup(tdSeconds).#begin(RunningProcess.start);
   }
 
-  /** Like `start`, for a closed group. */
+  /** Like `start`, without encryption, so that a test can read and write the wire format. */
+  static async startOpen(start = startHere, tdSeconds = 3600): Promise<PersistentGroup> {
+    const group = new PersistentGroup(tdSeconds);
+    group.makeOpen();
+    return await group.#begin(start);
+  }
+
+  /** Like `start`, with a secret file of its own. */
   static async startClosed(): Promise<PersistentGroup> {
     const group = new PersistentGroup(3600);
     await group.makeSecret();
@@ -65,7 +73,13 @@ export class PersistentGroup extends Programs {
     this.defer(async () => await this.#coordinator?.[Symbol.asyncDispose]());
   }
 
-  /** Closes the group for all processes that start from now on. */
+  /** Opens the group for all processes that start from now on. */
+  makeOpen(): void {
+    this.secretFile = "none";
+    this.#authenticator = new Authenticator();
+  }
+
+  /** Gives the group its own secret file, for all processes that start from now on. */
   async makeSecret(): Promise<void> {
     this.secretFile = `${this.folder}/group.key`;
     const { stdout } = await runHere(["secret"]);

@@ -9,7 +9,7 @@ import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 
 ioTest("hostile input at the coordinator's and participants' ports does no harm", async () => {
-  await using group = await PersistentGroup.start();
+  await using group = await PersistentGroup.startOpen();
   const [a, b] = await group.startAll("a", "b");
   const port = Number(String((await b!.event("listening")).address).split(":")[1]);
   const random = new Random([5]);

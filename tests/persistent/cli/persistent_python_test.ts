@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { Program } from "../../cli/processes.ts";
+import { Program, RunningProcess } from "../../cli/processes.ts";
 import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "../../codec/encryption/noise_vectors.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
@@ -48,8 +48,9 @@ for (const isClosed of [false, true]) {
   const name = `a participant in Python, ${where}, registers, receives and sends`;
   ioTest(name, { ignore: !hasMsgpack || isClosed && !hasCryptography }, async () => {
     assert.ok((await Deno.readTextFile(PROGRAM)).split("\n").length <= 61, "60 lines");
-    await using group =
-      await (isClosed ? PersistentGroup.startClosed() : PersistentGroup.startWithProcess());
+    await using group = await (isClosed
+      ? PersistentGroup.startWithProcess()
+      : PersistentGroup.startOpen(RunningProcess.start));
     const [a] = await group.startAll("a");
     await using python = startPython(group);
     await python.output(/register is done/);
@@ -57,8 +58,11 @@ for (const isClosed of [false, true]) {
     await python.output(/msend is done/);
     await got(a!, "from Python: zażółć");
     // Many, in frames of many.
-    for (let i = 0; i < 50; i++) await a!.type(`msend ${i}\\n\n`);
-    await a!.event("ok", ({ seq }) => seq === 51);
+    for (let i = 0; i < 50; i++) {
+      await a!.type(`msend ${i}\\n\n`);
+    }
+    await a!.event("ok", ({ seq }) =>
+      seq === 51);
     // Everything is acknowledged, also after the coordinator has found it again.
     await group.caughtUp("a", "py");
     await group.killCoordinator();

@@ -268,7 +268,7 @@ ioTest(
       const asked = new CoordinatorClient(addresses).status({ isSingleAttempt: true });
       await assert.rejects(asked, { message: reason });
     }
-    await using group = await PersistentGroup.start();
+    await using group = await PersistentGroup.startOpen();
     assert.equal((await new CoordinatorClient([lost.address, group.address]).status()).lastSeq, 0);
   },
 );

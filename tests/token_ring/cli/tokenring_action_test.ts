@@ -3,6 +3,7 @@ import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { shellSplit } from "../../../src/os/shell_quote.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { Ring } from "./rings.ts";
@@ -139,7 +140,7 @@ ioTest("a missing or outdated node is reported with a hint", async () => {
   const server = await TcpServer.listen({ host: "127.0.0.1", port }, async (connection) => {
     await connection.receive();
     await connection.send({ type: "status", ...rest, ...counts, holder: null, fence: null });
-  });
+  }, ownSecret());
   assert.match(
     (await runAction(ring, "a", "unlock")).join(" "),
     /^1 .*a runs an earlier version of mpcomm: type 'unlock' in the terminal where that node runs$/,
@@ -161,7 +162,7 @@ ioTest(
           ? { type, ...rest, ...counts, holder: null, fence: null }
           : { type: "done", story: "", fence: 1, willRepeat: true },
       );
-    });
+    }, ownSecret());
     assert.match((await runAction(ring, "a", "lock")).join(" "), /^1 .*No answer from the node/);
     await server.close();
   },

@@ -6,6 +6,7 @@ import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { GuardChannel } from "../../../src/token_ring/host/guard/guard_protocol.ts";
 import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { inRing, Ring, SHORT_LEASE, test } from "./rings.ts";
 
 const ALL = ["--start-quorum", "all"];
@@ -80,7 +81,7 @@ test("a node of an earlier release reveals its lease, but has no start quorum", 
         ? { type: "status", ...status, ...counts, holder: null, fence: null }
         : { type: "error", reason: "a is in another ring: its --lease is 2.5s, not 1.5s" },
     );
-  });
+  }, ownSecret());
   ring.defer(() => server.close());
   assert.equal((await statusOf(ring, "a")).node, "a");
   const { code, stderr } = await runClient(ring, "a", ...ALL, "start");
@@ -208,7 +209,10 @@ test("a client that hasn't asked for warnings gets none", async () => {
   const a = ring.start("a");
   for (const node of [a, ring.start("b")]) await node.event("listening");
   const { group } = await identifyRing(machines, 60_000);
-  const connection = await connectTcp("node", addressOf(ring, 0), { timeoutMs: 60_000 });
+  const connection = await connectTcp("node", addressOf(ring, 0), {
+    timeoutMs: 60_000,
+    ...ownSecret(),
+  });
   await connection.send({ type: "lock", group, node: "a", sentAt: 0 });
   await a.complaint(/created without c/);
   await connection.send({ type: "unlock" });
