@@ -14,7 +14,6 @@ import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
-import { newSecret } from "../../net/secret_file.ts";
 import { announceReport } from "../../report/cli/write_report.ts";
 import { LabProcesses, type OutputReader } from "../host/lab_processes.ts";
 import { remotePath } from "../host/remote_executable.ts";
@@ -59,7 +58,7 @@ export async function runInventoryLab(
   await checkLiveAddress(rawOptions.liveListen);
   const options = await resolveLabOptions(rawOptions, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
-  const secret = await chooseLabSecret(options) ?? newSecret(null);
+  const secret = await chooseLabSecret(options);
   const isInteractive = await acceptsEnter(options, terminal);
   const locationPhrase = `on the ${
     plural(inventory.hosts.length, "host")

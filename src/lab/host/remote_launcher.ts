@@ -29,21 +29,8 @@ export interface RemoteLauncher extends Launcher, RemoteExecutable {
   prepare?(): Promise<void>;
 }
 
-/**
- * The option that passes the group's secret. It is an option because an older mpcomm rejects an
- * unknown option, whereas it would ignore an environment variable and run unauthenticated.
- */
+/** Every remote process gets this option, or it would use the host's own secret. */
 export const SECRET_OPTION = "--secret-file";
-
-/**
- * Returns an explanation if the error shows that the executable rejected {@linkcode SECRET_OPTION};
- * otherwise returns null.
- */
-export function explainOutdatedExecutable(errorMessage: string): string | null {
-  if (!errorMessage.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
-  return "its mpcomm is too old for a closed group: use the executables of this version " +
-    "(--executables)";
-}
 
 /** Returns a script that execs the executable, with `extraEnvironment` added to its environment. */
 export function buildExecScript(

@@ -58,7 +58,7 @@ export async function checkNetwork(
       ssh,
       deployments.get(host),
     );
-    // An older mpcomm can't probe the network, but may still be able to run the experiment.
+    // A failed probe prevents the experiment only if the executable doesn't run at all.
     if (probeResults[i]!.error !== null) {
       await verifyExecutable(ssh, launcher).catch((error) => problems.push(error.message));
     }

@@ -211,10 +211,7 @@ export class Deployment {
   async #prepare(deployments: Deployments, isRunInProgress: boolean): Promise<void> {
     const { hosts } = this.#hosts.inventory;
     await this.#hosts.checkDistinctMachines();
-    const existingSecret = this.#hosts.findSecret(deployments);
-    const secret = existingSecret === undefined
-      ? await this.#hosts.agreeOnSecret()
-      : existingSecret;
+    const secret = this.#hosts.findSecret(deployments) ?? await this.#hosts.agreeOnSecret();
     await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
       const launcher = this.#hosts.deployedHost(host, ssh).createLauncher(
         executable.sha256,

@@ -25,7 +25,6 @@ export class DeploymentHosts {
   readonly #labHosts: LabHosts;
   readonly #terminal: Terminal;
   #hasCheckedNetwork = false;
-  #hasWarnedUnauthenticated = false;
 
   constructor(
     inventory: Inventory,
@@ -46,11 +45,10 @@ export class DeploymentHosts {
   }
 
   /** Returns a handle to the deployment on a host, which need not exist yet. */
-  deployedHost({ roles, manager, peer }: InventoryHost, ssh: SshHost): DeployedHost {
+  deployedHost({ peer }: InventoryHost, ssh: SshHost): DeployedHost {
     return new DeployedHost(ssh, {
       claim: this.#claim,
       isForced: this.#isForced,
-      managerPort: roles.has("manager") ? manager.port : null,
       address: peer.host,
     });
   }
@@ -83,11 +81,8 @@ export class DeploymentHosts {
     return deployments;
   }
 
-  /**
-   * Returns the secret of the group on these hosts, or undefined if no group is running. Warns and
-   * returns null if an earlier version of mpcomm started the group without a secret.
-   */
-  findSecret(deployments: Deployments): string | null | undefined {
+  /** Returns the secret of the group on these hosts, or undefined if no group is running. */
+  findSecret(deployments: Deployments): string | undefined {
     const { manager, peers } = this.#inventory;
     const managerAddress = formatAddress(manager.manager);
     const candidates = [
@@ -97,15 +92,7 @@ export class DeploymentHosts {
       )
         .map((state) => state?.secrets.get("peer")),
     ];
-    const secret = candidates.find((candidate) => candidate !== undefined);
-    if (secret === null && !this.#hasWarnedUnauthenticated) {
-      this.#hasWarnedUnauthenticated = true;
-      this.#terminal.warn(
-        "an earlier version started this group without a secret, so anyone who can reach it can " +
-          'join: run "down" and then "up" to secure it',
-      );
-    }
-    return secret;
+    return candidates.find((candidate) => candidate !== undefined);
   }
 
   /**

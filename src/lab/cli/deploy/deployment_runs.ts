@@ -115,15 +115,18 @@ export class DeploymentRuns {
   }
 
   async #start(deployments: Deployments): Promise<void> {
-    const { hosts, compare } = this.#hosts.inventory;
+    const { hosts, manager, compare } = this.#hosts.inventory;
     await forEachHost(hosts, (host) => {
       const missingServerMessage = describeMissingServer(host, deployments.get(host) ?? null);
       if (missingServerMessage !== undefined) {
         throw new Error(`can't start a run: ${missingServerMessage} ("up" starts it)`);
       }
     });
+    const secret = this.#hosts.findSecret(deployments);
+    if (secret === undefined) {
+      throw hostFailure(manager, `can't start a run: the secret is missing ("up" restores it)`);
+    }
     await this.#hosts.checkNetwork(deployments);
-    const secret = this.#hosts.findSecret(deployments) ?? null;
     const id = new Date().toISOString().replaceAll(":", "-");
     await this.#hosts.forEachHost(
       [compare],

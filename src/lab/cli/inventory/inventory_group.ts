@@ -9,7 +9,7 @@ import { resolveSocketOptions, socketArguments, type UdpOptions } from "../../..
 import { BUILT_IN_TOPOLOGIES } from "../../../net/emulation/topologies.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
-import { explainOutdatedExecutable, type RemoteLauncher } from "../../host/remote_launcher.ts";
+import type { RemoteLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import { formatLinkOption } from "../lab_experiment.ts";
 import type { LabOptions } from "../lab_options.ts";
@@ -85,7 +85,7 @@ export async function startPeers(
 /** Rethrows a process's error with a hint for fixing it. */
 function rethrowWithHint({ message }: Error): never {
   const hint = /^Unknown host /.test(message) ? ": write address=ADDR in the inventory" : "";
-  throw new Error(explainOutdatedExecutable(message) ?? message + hint);
+  throw new Error(message + hint);
 }
 
 /** Returns a peer's topology arguments, copying a topology file to its host if necessary. */

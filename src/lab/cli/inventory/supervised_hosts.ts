@@ -27,7 +27,7 @@ const MAX_RECONNECT_ATTEMPTS = 30;
 /** The hosts on which a lab runs supervised processes. */
 export class SupervisedHosts {
   readonly #labHosts: Pick<LabHosts, "connect">;
-  readonly #secret: string;
+  readonly #secret: string | null;
   readonly #terminal: Terminal;
   readonly #stopSignal: AbortSignal;
   readonly #maxAttempts: number;
@@ -35,12 +35,12 @@ export class SupervisedHosts {
   readonly #forwardedPorts = new Map<InventoryHost, number>();
 
   /**
-   * @param secret The group's secret, as a line of a secret file, for the remote processes.
+   * @param secret The group's secret, as a line of a secret file; null if the group is open.
    * @param stop Cancels all attempts to reconnect.
    */
   constructor(
     labHosts: Pick<LabHosts, "connect">,
-    secret: string,
+    secret: string | null,
     terminal: Terminal,
     stop: AbortSignal,
     maxAttempts = MAX_RECONNECT_ATTEMPTS,

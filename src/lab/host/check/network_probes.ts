@@ -233,11 +233,7 @@ class HostProbe {
     this.kill();
     const { code } = await this.#child.status;
     const output = await stderr;
-    const reason = /unknown option/.test(output)
-      ? "it is too old"
-      : code === 0
-      ? null
-      : extractErrorLine(output);
+    const reason = code === 0 ? null : extractErrorLine(output);
     this.#error = await this.#launcher.explainTransportError(code, output) ?? reason ??
       fallbackReason;
   }

@@ -5,7 +5,7 @@
  * processes.
  */
 
-/** An internal option that isn't shown in the help. Older versions reject it. */
+/** An internal option that isn't shown in the help. */
 const PROBE_OPTION = "--probe";
 
 export const PROBE_ARGS: readonly string[] = [PROBE_OPTION];

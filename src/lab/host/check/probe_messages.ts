@@ -17,7 +17,7 @@ export interface ProbePlan {
   /** The index of the probe's host. */
   readonly self: number;
   readonly listen: readonly ProbePort[];
-  /** The secret with which deployed processes authenticate datagrams; null if they have none. */
+  /** The secret with which deployed processes authenticate datagrams; null if there are none. */
   readonly secret: string | null;
   /** Whether the probe may send datagrams; false while a run is in progress. */
   readonly sends: boolean;

@@ -19,12 +19,9 @@ export interface Claim {
    */
   readonly keys: readonly [contents: string, place: string];
   readonly owner: string;
-  /** The address of the inventory's manager. */
-  readonly manager: string;
 }
 
 const KEY_HEX_DIGITS = 16;
-const UNKNOWN_OWNER = "another inventory";
 
 /**
  * Creates the claim of an inventory.
@@ -38,7 +35,6 @@ export async function createClaim(file: string, contents: string, manager: strin
   const keys = await Promise.all([hashKey(contents), hashKey(origin, path)]);
   return {
     keys,
-    manager,
     owner: `${origin} with ${path} (manager ${manager})`.replaceAll(/\s/g, " "),
   };
 }
@@ -53,33 +49,18 @@ async function hashKey(...parts: readonly string[]): Promise<string> {
  * Returns the shell functions that manage claims on a host. A claim line has two keys and the
  * owner.
  *
- * @param managerPort The port of the manager, if it is on this host; otherwise null.
  * @param isForced Whether to ignore other inventories' claims.
  */
-export function claimFunctions(
-  { keys, owner, manager }: Claim,
-  managerPort: number | null,
-  isForced: boolean,
-): string {
-  // Older versions wrote no claims. Their processes are identified by the options in their start
-  // scripts.
-  const legacyOwners = [`port ${managerPort}`, `manager ${manager}`].map((resource) =>
-    `${UNKNOWN_OWNER} (${resource})`
-  );
-  const ownPatterns = [...keys, ...legacyOwners].map(shellQuote);
+export function claimFunctions({ keys, owner }: Claim, isForced: boolean): string {
+  const ownPatterns = keys.map(shellQuote);
   // Break up the string "mpcomm-" with quotes, so that the deployment folder's name doesn't appear
   // on the script's command line, where the shell function `processes` would match it.
   const claimLine = shellQuote(`${keys.join(" ")} ${owner}`).replaceAll("mpcomm-", "mpcomm''-");
   return `
 # Prints the claims on the process of role $1.
 claims() {
-  if [ -f "run/$1.claims" ]; then
-    while read -r line; do printf '%s\\n' "$line"; done <"run/$1.claims"
-  elif [ -f "run/$1.sh" ]; then
-    tr -d "'" <"run/$1.sh" | sed -n '
-      s/.*mpcomm"* manager .*:\\([0-9]*\\) .*/- - ${UNKNOWN_OWNER} (port \\1)/p
-      s/.*mpcomm"* .* --manager \\([^ ]*\\) .*/- - ${UNKNOWN_OWNER} (manager \\1)/p'
-  fi
+  [ -f "run/$1.claims" ] || return
+  while read -r line; do printf '%s\\n' "$line"; done <"run/$1.claims"
 }
 # Sets $ours if this inventory claims the process of role $1; lists the others in $other_owners.
 read_claims() {

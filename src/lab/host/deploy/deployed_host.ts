@@ -37,8 +37,6 @@ export interface DeployedHostOptions {
   readonly claim: Claim;
   /** Whether to take over processes that other inventories started. */
   readonly isForced: boolean;
-  /** The port of the manager, if it runs on this host. */
-  readonly managerPort: number | null;
   /** The host's advertised address, which the host itself may be unable to reach. */
   readonly address: string;
 }
@@ -49,10 +47,10 @@ export class DeployedHost {
   /** The shell functions prepended to every script. */
   readonly #shellLibrary: string;
 
-  constructor(ssh: SshHost, { claim, isForced, managerPort, address }: DeployedHostOptions) {
+  constructor(ssh: SshHost, { claim, isForced, address }: DeployedHostOptions) {
     this.#ssh = ssh;
     this.#address = address;
-    this.#shellLibrary = SHELL_LIBRARY + claimFunctions(claim, managerPort, isForced);
+    this.#shellLibrary = SHELL_LIBRARY + claimFunctions(claim, isForced);
   }
 
   /** Returns the state of the deployment, or null if the host has none. */
@@ -95,12 +93,12 @@ mkdir -p ${folders.join(" ")} || exit 1
    * @param executableHash The executable's hash. A process that runs a different executable is
    * restarted.
    * @param isRunInProgress If true, no process may be restarted.
-   * @param secret The group's secret, as a line of a secret file; null if the group is open.
+   * @param secret The group's secret, as a line of a secret file.
    */
   createLauncher(
     executableHash: string,
     isRunInProgress: boolean,
-    secret: string | null,
+    secret: string,
   ): RemoteLauncher {
     const closeStdin = (child: Deno.ChildProcess) => void closeInput(child);
     return {
@@ -108,10 +106,7 @@ mkdir -p ${folders.join(" ")} || exit 1
       spawn: (args) => {
         const role = args[0]!;
         const redirections = `>run/${role}.json 2>>log/${role}.log`;
-        const hasSecret = secret !== null;
-        const script = `# ${executableHash}\n${
-          this.#buildStartScript(role, args, redirections, hasSecret)
-        }`;
+        const script = `# ${executableHash}\n${this.#buildStartScript(role, args, redirections)}`;
         const child = this.#ssh.spawn(`${this.#shellLibrary}lock
 script=${shellQuote(script)}
 options() { grep '^"$mpcomm" '; }
@@ -136,7 +131,7 @@ until grep '"listening"' run/${role}.json; do
   is_running ${role} || { tail -n 20 log/${role}.log >&2; exit 1; }
   short_sleep
 done`);
-        void writeText(child, `${secret ?? ""}\n`);
+        void writeText(child, `${secret}\n`);
         return child;
       },
       terminate: closeStdin,
@@ -162,13 +157,12 @@ cat run/manager.next`;
     return output.trimEnd().split("\n").at(-1)!;
   }
 
-  /** Starts a run. `secret` is null if the group is open. */
-  async startRun(id: string, args: readonly string[], secret: string | null): Promise<void> {
+  async startRun(id: string, args: readonly string[], secret: string): Promise<void> {
     const resultsFile = args.includes("--json") ? "run.jsonl" : "table.txt";
     const redirections = `>${resultsFile} 2>stderr.txt`;
-    const script = `${this.#buildStartScript("compare", args, redirections, secret !== null)}
+    const script = `${this.#buildStartScript("compare", args, redirections)}
 echo "$code" 1<>code.new && mv code.new code`;
-    const bytes = new TextEncoder().encode(`${secret ?? ""}\n`);
+    const bytes = new TextEncoder().encode(`${secret}\n`);
     const commands = `lock
 ! is_running compare || die 'another run has just begun'
 read_secret compare
@@ -243,13 +237,7 @@ done`);
    * Returns the start script of a process. The script runs until the process exits, and forwards
    * SIGTERM to the process.
    */
-  #buildStartScript(
-    role: string,
-    args: readonly string[],
-    redirections: string,
-    hasSecret: boolean,
-  ): string {
-    const secretArgs = hasSecret ? ` ${SECRET_OPTION} "$secret"` : "";
+  #buildStartScript(role: string, args: readonly string[], redirections: string): string {
     return `umask 077
 cd "\${0%/run/*}" || exit 1
 export HOME="\${PWD%/*}" XDG_CACHE_HOME="$PWD/cache" TMPDIR="$PWD/cache/tmp"
@@ -258,7 +246,7 @@ mpcomm=$PWD/bin/mpcomm secret=$PWD/run/${role}.secret
 date -u +%Y-%m-%dT%H:%M:%SZ >run/${role}.since
 echo "$$" >run/${role}.pid
 ${role === "compare" ? "cd out && mv id.new id" : ""}
-"$mpcomm" ${commandLine(args)}${secretArgs} </dev/null ${redirections} & child=$!
+"$mpcomm" ${commandLine(args)} ${SECRET_OPTION} "$secret" </dev/null ${redirections} & child=$!
 trap 'kill "$child"' TERM
 wait "$child"
 code=$?

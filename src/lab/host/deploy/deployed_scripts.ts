@@ -28,7 +28,6 @@ is_running() {
   { read -r pid <"run/$1.pid"; } 2>/dev/null || return 1
   case $(ps -ww -o args= -p "$pid" 2>/dev/null) in
     *"$PWD/run/$1.sh"*) ;;
-    *"$PWD/"*" $1 "*) ;; # The deploy.sh of release b6ae84b starts processes without a shell.
     *) return 1 ;;
   esac
 }
@@ -52,14 +51,7 @@ stop() {
   done
 }
 # Stops the process of role $1.
-stop_role() {
-  stop "run/$1.sh"
-  attempts=0
-  while is_running "$1" && [ "$attempts" -lt 50 ]; do
-    kill "$pid" && short_sleep
-    attempts=$((attempts + 1))
-  done
-}
+stop_role() { stop "run/$1.sh"; }
 # Starts the process of role $1 with the script $2, as a systemd unit if possible.
 launch() {
   why=$(mpcomm_secure "$PWD" run) || die "can't keep mpcomm there safely: $why"
@@ -82,15 +74,14 @@ launch() {
     attempts=$((attempts + 1))
   done
 }
-# Reads the secret of role $1 from stdin; an empty line means none. Sets $secret_changed if the
-# stored secret differs. The secret never appears on a command line.
+# Reads the secret of role $1 from stdin. Sets $secret_changed if the stored secret differs.
+# The secret never appears on a command line.
 read_secret() {
   IFS= read -r secret || die 'the input is incomplete'
   secret_changed=
   [ "$secret" = "$(cat "run/$1.secret" 2>/dev/null)" ] || secret_changed=1
 }
 store_secret() {
-  [ -n "$secret" ] || { rm -f "run/$1.secret"; return; }
   cat >"run/$1.secret" <<END || exit 1
 $secret
 END

@@ -1,7 +1,6 @@
 /** Parses the state of the deployment on a host. */
 
 import { ROLES } from "../../protocol/messages.ts";
-import { SECRET_OPTION } from "../remote_launcher.ts";
 
 /** The latest run of a comparison server. */
 export interface DeployedRun {
@@ -25,11 +24,8 @@ export interface DeploymentState {
   readonly ownRoles: ReadonlySet<string>;
   /** For each role that other inventories use: the owners and the start time, as text. */
   readonly otherOwners: ReadonlyMap<string, string>;
-  /**
-   * The secrets of the running processes, by role; null for a process that was started without a
-   * secret.
-   */
-  readonly secrets: ReadonlyMap<string, string | null>;
+  /** The secrets of the running processes, by role. */
+  readonly secrets: ReadonlyMap<string, string>;
   /** The address of the peer's manager; undefined if no peer runs. */
   readonly managerAddress: string | undefined;
   readonly run: DeployedRun | null;
@@ -57,12 +53,9 @@ export function parseDeploymentState(output: string): DeploymentState {
     const owners = files.get(`run/${role}.others`);
     if (owners !== undefined) otherOwners.set(role, owners);
   }
-  const secrets = new Map<string, string | null>();
+  const secrets = new Map<string, string>();
   for (const role of running.keys()) {
-    // An earlier version of mpcomm may have restarted the process without a secret and left the
-    // secret file behind.
-    const hasSecret = files.get(`run/${role}.sh`)?.includes(` ${SECRET_OPTION} `) ?? false;
-    const secret = hasSecret ? files.get(`run/${role}.secret`) : null;
+    const secret = files.get(`run/${role}.secret`);
     if (secret !== undefined) secrets.set(role, secret);
   }
   return {

@@ -28,8 +28,8 @@ const RETRY_DELAY_MS: Millis = 2000;
 const STOP_TIMEOUT_MS: Millis = 5000;
 
 export interface SupervisionOptions {
-  /** The group's secret, as a line of a secret file. */
-  readonly secret: string;
+  /** The group's secret, as a line of a secret file; null if the group is open. */
+  readonly secret: string | null;
   /** The host stops all processes after this long without a heartbeat. */
   readonly orphanTimeoutMs: Millis;
   /**
@@ -90,16 +90,16 @@ export class SupervisedHost implements ConnectionSource {
    * @param address The host's advertised address, which the host itself may be unable to reach.
    */
   createLauncher(file: string, address: string): RemoteLauncher {
+    const { secret } = this.#options;
     const environment: Record<string, string> = { [OWN_HOST_VARIABLE]: address };
     return {
       file,
       environment,
       prepare: async () => {
-        const { secret } = this.#options;
         await this.#attach(
           this.#ssh,
           startScript(this.#maxMissedHeartbeats, this.#heartbeatIntervalS),
-          `${secret}\n`,
+          `${secret ?? ""}\n`,
         );
         environment.TMPDIR = this.#folder;
       },
@@ -107,7 +107,8 @@ export class SupervisedHost implements ConnectionSource {
         const processNumber = ++this.#processCount;
         const inputFd = this.#freeInputFds.shift();
         assert(inputFd !== undefined, "a host has a free input descriptor");
-        const fullArgs = [...args, SECRET_OPTION, `${this.#folder}/secret`];
+        const secretFile = secret === null ? "none" : `${this.#folder}/secret`;
+        const fullArgs = [...args, SECRET_OPTION, secretFile];
         const script = buildExecScript({ file, environment }, fullArgs, extraEnvironment);
         const buildFollowScript = (offset: number) =>
           followScript(this.#folder, processNumber, inputFd, script, offset);

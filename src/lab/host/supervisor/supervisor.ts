@@ -6,7 +6,7 @@
  * open, so they exit whenever it does. It exits on the lab's command, or when heartbeats have
  * stopped for too long. Its files are in one folder, which it removes on exit:
  *
- * - `secret`: the group's secret;
+ * - `secret`: the group's secret, or an empty line if the group is open;
  * - `ask`: a pipe for commands to the supervisor;
  * - `over`: a pipe that closes when the supervisor exits;
  * - `N.sh`, `N.in`, `N.out`, `N.err`, `N.code`: the script, streams and exit code of process N;

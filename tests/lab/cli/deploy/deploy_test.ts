@@ -236,18 +236,6 @@ test("inventories that share hosts touch only their own processes", 3, async (si
   assert.equal(site.deployed(), "ab");
   assert.match((await site.deploy(0, "status")).stdout, /^a: manager running .* somewhere$/m);
 
-  // Versions before made no claims.
-  for (const role of ["manager", "peer"]) await Deno.remove(site.file("a", `run/${role}.claims`));
-  await Deno.writeTextFile(file, other.replace(port!, "5679"));
-  const { stderr: old } = await site.deploy(0, "down", ...theirs);
-  assert.match(
-    old,
-    new RegExp(`^a: the manager was kept: used by another inventory \\(port ${port}\\)`, "m"),
-  );
-  assert.match(
-    old,
-    /^a: the peer was kept: used by another inventory \(manager 127\.0\.0\.1:\d+\)/m,
-  );
   await site.deploy(0, "down");
   assert.equal(site.deployed(), "");
   assert.deepEqual(await site.processes(), []);
@@ -263,7 +251,6 @@ test("one secret closes a deployment, for later calls and hosts too", 3, async (
   const before = await site.processes();
   await site.hosts.write(three);
   const { stderr } = await site.deploy(0, "up");
-  assert.doesNotMatch(stderr, /anybody/);
   const after = await site.processes();
   assert.deepEqual(before.filter((words) => !after.includes(words)), [], "nothing began again");
   const run = await site.deploy(0, "run", "--seed", "0");
@@ -307,28 +294,13 @@ test("concurrent calls that start a deployment agree on its secret", 2, async (s
   assert.deepEqual(read("secret"), secrets);
 });
 
-test("a group started by an earlier version stays open until it is restarted", 2, async (site) => {
+test("a deployment that has lost its secret runs nothing until up", 1, async (site) => {
   await site.deploy(0, "up");
-  // As such a version leaves it.
-  for (const file of ["a manager", "a peer", "b peer"]) {
-    const [host, role] = file.split(" ");
-    const script = site.file(host!, `run/${role}.sh`);
-    const text = await Deno.readTextFile(script);
-    await Deno.writeTextFile(script, text.replace(' --secret-file "$secret"', ""));
-    await Deno.remove(site.file(host!, `run/${role}.secret`));
-  }
-  const before = await site.processes();
-  const open =
-    /^mpcomm deploy: warning: an earlier version started this group .* "down" and then "up" to secure it$/gm;
-  const { stderr } = await site.deploy(0, "up");
-  assert.equal(stderr.match(open)?.length, 1, stderr);
-  assert.deepEqual(await site.processes(), before);
-  const run = await site.deploy(0, "run", "--seed", "0");
-  assert.equal(run.stderr.match(open)?.length, 1, run.stderr);
-  assert.doesNotMatch(run.stdout, /secret/);
-  await site.deploy(0, "down");
-  assert.doesNotMatch((await site.deploy(0, "up")).stderr, /anybody/);
-  assert.ok(existsSync(site.file("b", "run/peer.secret")));
+  for (const role of ["manager", "peer"]) await Deno.remove(site.file("a", `run/${role}.secret`));
+  const { stderr } = await site.deploy(1, "run", "--seed", "0");
+  assert.match(stderr, /a: can't start a run: the secret is missing \("up" restores it\)$/m);
+  await site.deploy(0, "up");
+  await site.deploy(0, "run", "--seed", "0");
 });
 
 test("a peer of another group, and a machine under two names, are refused", 2, async (site) => {
