@@ -126,7 +126,7 @@ write_files:
       done
       systemctl enable "$service"
       systemctl restart "$service" || [ ! -e "$key" ]
-      [ -e "$key" ] || grep -qs ^MPCOMM_SECRET_FILE= /etc/mpcomm/*.env ||
+      [ -e "$key" ] || grep -qs ^MPCOMM_SECRET_FILE=. /etc/mpcomm/*.env ||
         echo "mpcomm-setup: $service needs the group's secret: run mpcomm-setup secret <group.key" >&2
 
   - path: /etc/sysusers.d/mpcomm.conf
@@ -155,7 +155,7 @@ write_files:
       ExecStart=/usr/local/bin/mpcomm coordinator --listen ${MPCOMM_LISTEN} --td ${MPCOMM_TD} --store ${MPCOMM_STORE} $MPCOMM_OPTIONS
 
       User=mpcomm
-      # Only processes with this secret can take part. An empty value opens the group.
+      # Only processes with this secret can take part. The value none opens the group.
       Environment=MPCOMM_SECRET_FILE=/etc/mpcomm/group.key
       # The user is static (mpcomm.sysusers.conf), so files keep their owner across restarts and restores,
       # and `mpcomm tokenring lock` can run as that user with the same state.
@@ -233,7 +233,7 @@ write_files:
       ExecStart=/usr/local/bin/mpcomm tokenring --machines ${MPCOMM_MACHINES} --name %i --lease ${MPCOMM_LEASE} --start --start-quorum all --quiet $MPCOMM_OPTIONS
 
       User=mpcomm
-      # Only processes with this secret can take part. An empty value opens the group.
+      # Only processes with this secret can take part. The value none opens the group.
       Environment=MPCOMM_SECRET_FILE=/etc/mpcomm/group.key
       # The user is static (mpcomm.sysusers.conf), so files keep their owner across restarts and restores,
       # and `mpcomm tokenring lock` can run as that user with the same state.
@@ -316,7 +316,7 @@ write_files:
       StandardError=journal
 
       User=mpcomm
-      # Only processes with this secret can take part. An empty value opens the group.
+      # Only processes with this secret can take part. The value none opens the group.
       Environment=MPCOMM_SECRET_FILE=/etc/mpcomm/group.key
       # The user is static (mpcomm.sysusers.conf), so files keep their owner across restarts and restores,
       # and `mpcomm tokenring lock` can run as that user with the same state.

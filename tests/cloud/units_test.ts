@@ -265,7 +265,7 @@ ioTest(
           "mpcomm-manager",
           /group\.key: no such file or folder \(from MPCOMM_SECRET/,
         );
-        await machine.do("sh", "-c", "echo MPCOMM_SECRET_FILE= > /etc/mpcomm/manager.env");
+        await machine.do("sh", "-c", "echo MPCOMM_SECRET_FILE=none > /etc/mpcomm/manager.env");
         await machine.do("systemctl", "start", "mpcomm-manager");
         await machine.says("mpcomm-manager", /^Group manager at 127\.0\.0\.1:5678/, 2);
         await machine.do("systemctl", "stop", "mpcomm-manager");
