@@ -102,6 +102,7 @@ for host in $hosts; do
   connect -- $host "mkdir $folder && cd $folder && cp ../.generated/* . && cat >variables" \
     >/dev/null <<'END' || fail "$host isn't ready: run mpcomm deploy install"
 export XDG_STATE_HOME="$PWD/state"
+[ ! -e address.txt ] || export MPCOMM_OWN_HOST="$(cat address.txt)"
 END
 done
 

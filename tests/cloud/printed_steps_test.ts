@@ -72,7 +72,7 @@ class Session {
 
   async start({ command }: Step): Promise<void> {
     await this.type(command);
-    await this.until(READY[command.split(" ")[1]]);
+    await this.until(READY[/\.\/mpcomm (\w+)/.exec(command)![1]]);
   }
 
   async typeInput({ input }: Step): Promise<void> {

@@ -35,6 +35,7 @@ if [ ! -d "$FAKE_HOSTS/$2" ]; then
 fi
 HOME=$FAKE_HOSTS/$2
 PATH=$HOME/bin:$PATH
+unset XDG_CONFIG_HOME MPCOMM_SECRET_FILE
 [ ! -f ~/bin/login ] || . ~/bin/login
 echo "Welcome to $2"
 echo "Disks are full" >&2

@@ -4,7 +4,6 @@ import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 import { DEFAULT_PEER_PORT, formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../cli/exit_codes.ts";
-import { SECRET_VARIABLE } from "../../../cli/secret_option.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { OWN_HOST_VARIABLE } from "../../../net/own_addresses.ts";
 import { newSecret } from "../../../net/secret_file.ts";
@@ -12,8 +11,8 @@ import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
 import { stateFolder } from "../../../os/state_folder.ts";
 import {
   ASSIGNMENT_FOLDER,
+  type ClaimedFolder,
   claimFolder,
-  SECRET_FILE,
   updateFiles,
 } from "../../host/deploy/assignment_folder.ts";
 import { sshLauncher } from "../../host/remote_launcher.ts";
@@ -25,6 +24,13 @@ import { wildcardAddress } from "../inventory/inventory_group.ts";
 import type { LabHosts } from "../inventory/lab_hosts.ts";
 
 const TD_SECONDS = 60;
+
+const LOCAL_SECRET_ERROR =
+  "it has this machine's home folder, and your own secret isn't the group's: move " +
+  "~/.config/mpcomm/secret aside, and run install again";
+const NO_SHELL_REPLY_WARNING =
+  "its login shell didn't say whether it sets XDG_CONFIG_HOME: if it does, copy " +
+  "~/.config/mpcomm/secret to $XDG_CONFIG_HOME/mpcomm there";
 
 /** A command for the user to run. */
 interface Step {
@@ -50,18 +56,27 @@ export async function install(
   };
   await labHosts.prepare(hosts, executables, createLauncher, failures);
 
-  const secrets = new Map<InventoryHost, string | null>();
+  const claimedFolders = new Map<InventoryHost, ClaimedFolder>();
   await forEachRemainingHost(hosts, failures, async (host) => {
-    secrets.set(host, await claimFolder(labHosts.getReadyHost(host).ssh));
+    claimedFolders.set(host, await claimFolder(labHosts.getReadyHost(host).ssh));
   });
-  const secret = chooseSecret(hosts.flatMap((host) => secrets.get(host) ?? []));
+  const secret = chooseSecret(
+    hosts.flatMap((host) => claimedFolders.get(host) ?? []),
+    hosts.length,
+  );
   await forEachRemainingHost(hosts, failures, async (host) => {
     const { ssh } = labHosts.getReadyHost(host);
+    const claimed = claimedFolders.get(host)!;
+    if (claimed.isLocal && claimed.ownSecrets.some((own) => own !== secret)) {
+      throw new Error(LOCAL_SECRET_ERROR);
+    }
+    const warn = (text: string) => terminal.warn(`${host.host}: ${text}`);
+    if (!claimed.hasShellReplied) warn(NO_SHELL_REPLY_WARNING);
+    const saved = await updateFiles(ssh, claimed, secret, generateFiles(inventory, host));
+    for (const copy of saved) warn(`your version is saved as ${copy}`);
     const folder = `${ssh.home}/${ASSIGNMENT_FOLDER}`;
-    const saved = await updateFiles(ssh, generateFiles(inventory, host, folder, secret));
     terminal.event({ event: "installed", host: host.host, folder, saved });
     terminal.print(`${host.host}: ${folder} is ready`);
-    for (const copy of saved) terminal.warn(`${host.host}: your version is saved as ${copy}`);
   });
   labHosts.stop.throwIfAborted();
 
@@ -75,30 +90,31 @@ export async function install(
   return failures.size === 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/** Keeps the secret that most hosts have. They may differ if some missed an installation. */
-function chooseSecret(existing: readonly string[]): string {
-  const count = (secret: string) => existing.filter((other) => other === secret).length;
-  return existing.toSorted((a, b) => count(b) - count(a))[0] ?? newSecret(null);
+/**
+ * Keeps the installed secret that most hosts have; they may differ if some missed an installation.
+ * A first installation keeps a secret that a majority of the hosts already share. It doesn't spread
+ * another one, which may protect another group, unless that belongs to this machine as a host.
+ */
+function chooseSecret(folders: readonly ClaimedFolder[], hostCount: number): string {
+  const installed = folders.flatMap(({ installedSecret }) => installedSecret ?? []);
+  const countInstalled = (secret: string) => installed.filter((other) => other === secret).length;
+  const isShared = (secret: string) =>
+    folders.filter(({ ownSecrets }) => ownSecrets.includes(secret)).length > hostCount / 2;
+  return installed.toSorted((a, b) => countInstalled(b) - countInstalled(a))[0] ??
+    folders.find(({ isLocal }) => isLocal)?.ownSecrets[0] ??
+    folders.flatMap(({ ownSecrets }) => ownSecrets).find(isShared) ??
+    newSecret(null);
 }
 
 function generateFiles(
   { manager: { manager: server }, peers }: Inventory,
   { name, roles, peer }: InventoryHost,
-  folder: string,
-  secret: string,
 ): Record<string, string[]> {
   return {
-    [SECRET_FILE]: [secret],
+    "address.txt": [peer.host], // For assignments.sh.
     "machines.txt": peers.map((other) => `${other.name} ${formatAddress(other.peer)}`),
     "coordinator.conf": roles.has("manager") ? [wildcardAddress(server), `${TD_SECONDS}`] : [],
     "participant.conf": roles.has("peer") ? [name, `${name}.log`, formatAddress(server)] : [],
-    mpcomm: [
-      "#!/bin/sh",
-      "# Runs mpcomm with the group's secret, and the address at which others reach this host.",
-      `export ${SECRET_VARIABLE}=${shellQuote(`${folder}/${SECRET_FILE}`)}`,
-      `export ${OWN_HOST_VARIABLE}=${shellQuote(peer.host)}`,
-      `exec ${shellQuote(`${folder}/bin/mpcomm`)} "$@"`,
-    ],
   };
 }
 
@@ -152,8 +168,14 @@ function printSteps(inventory: Inventory, terminal: Terminal): void {
   const hostWidth = Math.max(...inventory.hosts.map(({ host }) => host.length));
   for (const [assignment, steps] of Object.entries(listSteps(inventory))) {
     terminal.print(`\n${terminal.bold(assignment)}`);
-    for (const { host: { host }, args, input = [] } of steps) {
-      const command = commandLine(["./mpcomm", ...args]);
+    for (const { host: { host, peer }, args, input = [] } of steps) {
+      // A VM may be unable to reach its own public address. Without env, csh would reject this.
+      const command = commandLine([
+        "env",
+        `${OWN_HOST_VARIABLE}=${peer.host}`,
+        "./mpcomm",
+        ...args,
+      ]);
       terminal.event({ event: "step", assignment, host, command, input });
       const hint = input.length === 0 ? "" : `  # type: ${input.join(", then ")}`;
       terminal.print(`  ${host.padEnd(hostWidth)}  ${command}${terminal.dim(hint)}`);

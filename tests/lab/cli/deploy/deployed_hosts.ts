@@ -4,6 +4,8 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
+import { commandLine } from "../../../../src/os/shell_quote.ts";
+import { mpcommWords } from "../../../cli/mpcomm.ts";
 import { type Ending, type Program, RunningProcess } from "../../../cli/processes.ts";
 import { startHere } from "../../../cli/run_here.ts";
 import { writeExecutable } from "../../../executable_file.ts";
@@ -12,12 +14,14 @@ import { FakeHosts } from "../fake_hosts.ts";
 /**
  * A fake manager and peers that report that they are listening, and a comparison server that prints
  * its options, one per line. Its exit code is the seed; if that is 9, it is read from the pipe
- * `~/code`. A peer ignores SIGTERM if the file `~/stubborn` exists.
+ * `~/code`. A peer ignores SIGTERM if the file `~/stubborn` exists. Only `secret` is real.
  */
-const PRETENDED = `#!/bin/sh
+const pretended = () =>
+  `#!/bin/sh
 open_pipe() { [ -p "$1" ] || mkfifo "$1"; exec 3<>"$1"; }
 case $1 in
   --version) echo "mpcomm 0.0.0 (pretended)" ;;
+  secret) HOME='${Deno.env.get("HOME")}' exec ${commandLine(mpcommWords())} "$@" ;;
   manager | peer)
     echo "$*" >&2
     open_pipe "$TMPDIR/$1"
@@ -51,12 +55,15 @@ export function when(text: string, script: string): string {
 const PLANTED = {
   sleep: "[ $1 != 1 ] || exec /bin/sleep 0.3; exec /bin/sleep 0.05",
   sudo: "exit 1",
+  shell: '[ ! -f ~/.profile ] || . ~/.profile; eval "$4"', // Takes -l -i -c COMMAND.
   "systemd-run": "exit 1",
 };
 
 /** Hosts named `a`, `b` and so on, and what is deployed there. */
 export class DeployedHosts implements AsyncDisposable {
   readonly hosts: FakeHosts;
+  /** The home folder of the user who calls `deploy`. */
+  ownHome: string;
 
   /** Makes so many, of which the first has all roles. */
   static async create(count: number): Promise<DeployedHosts> {
@@ -71,17 +78,18 @@ export class DeployedHosts implements AsyncDisposable {
 
   private constructor(hosts: FakeHosts) {
     this.hosts = hosts;
+    this.ownHome = `${hosts.folder}/laptop`;
   }
 
   /** Makes the executable; with something behind it, it is another one. */
   release(extra = ""): void {
     const [{ name } = { name: "" }] = Deno.readDirSync(`${this.hosts.folder}/release`);
-    writeExecutable(`${this.hosts.folder}/release/${name}`, PRETENDED + extra);
+    writeExecutable(`${this.hosts.folder}/release/${name}`, pretended() + extra);
   }
 
   /** Starts a call. */
   start(...words: readonly string[]): Program {
-    return startHere(this.#call(words), this.hosts.env);
+    return startHere(this.#call(words), { ...this.hosts.env, SHELL: "shell", HOME: this.ownHome });
   }
 
   /** Starts a call as a process, which can be killed. */
