@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
-import { assertRefused, runToEnd } from "../cli/processes.ts";
+import { runToEnd } from "../cli/processes.ts";
 import { runHere } from "../cli/run_here.ts";
 import { ioTest } from "../permissions.ts";
 import { Laptop } from "./laptop.ts";
@@ -55,7 +55,8 @@ async function assertClosed({ all, config, laptop }: SshHosts, { folder }: Lapto
   const { prefix } = laptop;
   const list = ["manager", "list", "--manager", `${all[0]!.machine.address}:5678`];
   const outsider = await runToEnd(list, { prefix });
-  assertRefused(outsider, 1, /this group is closed: give its secret with --secret-file/);
+  assert.equal(outsider.code, 1);
+  assert.match(outsider.stderr, /has another secret/);
   const key = `${folder}/group.key`;
   await output([...prefix, "scp", "-F", config, "host1:mpcomm-deploy/run/manager.secret", key]);
   const { stdout, stderr } = await runToEnd([...list, "--secret-file", key], { prefix });

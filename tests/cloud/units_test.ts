@@ -168,7 +168,7 @@ ioTest(
       const { stdout } = await runToEnd(list, outside);
       assert.match(stdout, /^solo /m);
       const { stderr } = await runToEnd(list, { prefix: machine.network });
-      assert.match(stderr, /this group is closed/);
+      assert.match(stderr, /has another secret/);
     });
 
     await t.step("they do their work", async () => {

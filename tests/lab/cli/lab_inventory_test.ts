@@ -288,7 +288,7 @@ test(
     const [port] = /(?<=manager-port=)\d+/.exec(await hosts.read())!;
     const list = ["manager", "list", "--manager", `127.0.0.1:${port}`];
     const outsider = await runHere(list);
-    assert.match(outsider.stderr, /secret/);
+    assert.match(outsider.stderr, /has another secret/);
     assert.equal(outsider.code, 1);
     const { stdout } = await runHere([...list, "--secret-file", key!]);
     assert.match(stdout, /^eu +127\.0\.0\.1:/m);
