@@ -15,15 +15,17 @@ export function describeMismatch(
 ): string {
   const isLocal = isOwnHost(host);
   const peer = isLocal ? `a process on this machine (${host})` : host;
-  const [here, there] = isLocal ? ["As this user", "As that process's user"] : ["Here", "There"];
+  const [here, there] = isLocal ? ["as this user", "as that process's user"] : ["here", "there"];
   if (reason === "sealed") {
-    return `${peer} has a secret, and this process has none. ${share(there, here)} without ` +
+    return `${peer} has a secret, and this process has none. To join it, ${
+      share(there, here)
+    } without ` +
       "--secret-file none or MPCOMM_SECRET_FILE=none";
   }
   if (reason === "open") {
-    return `${peer} has no secret, like mpcomm 0.2.0 or with --secret-file none. To admit it, ` +
-      `upgrade it and drop that option. ${share(here, there)}. To admit anybody instead, add ` +
-      "--secret-file none here";
+    return `${peer} has no secret, like mpcomm 0.2.0 or with --secret-file none. To close the ` +
+      `group, ${share(here, there)}, upgraded and without that option. To admit anybody instead, ` +
+      "add --secret-file none here";
   }
   const problem = `${peer} has another secret`;
   if (namedFile !== undefined) {
@@ -37,13 +39,13 @@ export function describeMismatch(
   }
   // Between equals, either side may be the one that is wrong.
   const [owner, other] = isLocal
-    ? ["As the user who has the group's secret", "As the other user"]
-    : ["On the machine that has the group's secret", "On the other machine"];
-  return `${problem}. ${isServer ? share(there, here) : share(owner, other)}. If the group uses ` +
-    "--secret-file, give that option here too";
+    ? ["as the user who has the group's secret", "as the other user"]
+    : ["on the machine that has the group's secret", "on the other machine"];
+  return `${problem}. If the group runs with --secret-file, give that option here too. Otherwise, ` +
+    (isServer ? share(there, here) : share(owner, other));
 }
 
 function share(source: string, target: string): string {
-  return `${source}, run 'mpcomm secret show'. ${target}, paste the line that it prints ` +
+  return `run 'mpcomm secret show' ${source}. Then, ${target}, paste the line that it prints ` +
     "(echo … | mpcomm secret set), and start mpcomm again";
 }

@@ -25,8 +25,8 @@ export async function readSecretLine(path: string): Promise<string> {
   const { isFile, mode } = await Deno.stat(path);
   if (isFile && Deno.build.os !== "windows" && (mode! & 0o006) !== 0) {
     throw new Error(
-      `${path}: every user of this machine has access to this secret: run chmod 600 on it, or ` +
-        "mount it with defaultMode 0400 in Kubernetes, or with mode 0400 in Docker",
+      `${path}: every user of this machine has access to this secret: run chmod 600 on it. In ` +
+        "Kubernetes, set defaultMode 0400 and fsGroup; in Docker Swarm, mode 0400 and uid",
     );
   }
   return formatSecret(secret);

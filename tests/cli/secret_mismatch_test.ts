@@ -66,10 +66,10 @@ for (const [group, newcomer, exits] of PAIRS) {
 
 ioTest("the remedy depends on who may have the wrong secret, and on where it is from", () => {
   const mismatch = { host: "192.0.2.200", reason: "foreign", isServer: true } as const;
-  assert.match(describeMismatch(mismatch, undefined, ""), /There, run .* Here, paste /);
+  assert.match(describeMismatch(mismatch, undefined, ""), /show' there\. Then, here, paste /);
   assert.match(
     describeMismatch({ ...mismatch, isServer: false }, undefined, ""),
-    /On the machine that has the group's secret, run /,
+    /show' on the machine that has the group's secret/,
   );
   assert.match(describeMismatch(mismatch, "group.key", "ada"), /than the one in "group\.key"/);
   assert.match(
