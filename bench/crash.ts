@@ -24,6 +24,7 @@ import { corosync, jgroups, TIMEOUTS, type Timeouts } from "./peers/crash/others
 import { play } from "./peers/crash/play.ts";
 import { installed } from "./peers/installed.ts";
 import { enterNamespaces, FOLDER } from "./peers/machines/machines.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import { parseOnly } from "./peers/options.ts";
 import { complain, medianAndRange, write } from "./peers/output.ts";
 
@@ -47,6 +48,7 @@ const USAGE = `usage: crash.ts [--runs N] [--only corosync,jgroups,mpcomm] [--in
        crash.ts --busy [--seconds 600] [--only corosync,jgroups,mpcomm] [--interval MS]
          [--timeouts ${TIMEOUTS}]`;
 
+useOpenGroups();
 const { values } = parseArgs({
   options: {
     runs: { type: "string" },

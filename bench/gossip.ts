@@ -25,6 +25,7 @@ import type { Contender, Result, SendRates, Sizes } from "./peers/gossip/measure
 import { mpcomm } from "./peers/gossip/mpcomm.ts";
 import { INSTALL as SERF, serf } from "./peers/gossip/serf.ts";
 import { median, missing } from "./peers/measurement.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import { advantage, complain, RATIO_LEGEND, table, write } from "./peers/output.ts";
 
 const SYSTEMS = ["mpcomm", "serf"] as const;
@@ -115,6 +116,7 @@ const ROWS: readonly Row[] = [
   { what: "live nodes reported as dead", value: sumOf((r) => r.falseAlarms), digits: 0 },
 ];
 
+useOpenGroups();
 const { values } = parseArgs({
   options: {
     runs: { type: "string", default: "3" },

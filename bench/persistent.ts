@@ -16,6 +16,7 @@
 
 import { parseArgs } from "node:util";
 import { median, missing } from "./peers/measurement.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import {
   advantage,
   type Better,
@@ -77,6 +78,7 @@ const ROWS: readonly Row[] = [
 
 const SYSTEMS = ["mpcomm", "redis", "mosquitto", "nats"] as const;
 
+useOpenGroups();
 const { values: { runs: runsText, only, folder: parent, replicated } } = parseArgs({
   options: {
     runs: { type: "string", default: "3" },

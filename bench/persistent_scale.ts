@@ -14,6 +14,7 @@ import { parseArgs } from "node:util";
 import { pause } from "../src/os/pause.ts";
 import { ParticipantHost } from "../src/participant/host/participant_host.ts";
 import { RequestStream } from "../src/participant/host/request_stream.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import { write } from "./peers/output.ts";
 import { BacklogGroup } from "./peers/persistent/backlog_group.ts";
 import { endServer } from "./peers/persistent/broker.ts";
@@ -29,6 +30,7 @@ const WARM_UP = 5;
 
 const STORED = 1_000_000;
 
+useOpenGroups();
 const { values } = parseArgs({
   options: {
     participants: { type: "string", default: "1000" },

@@ -19,6 +19,7 @@ import { isEtcdInstalled } from "./peers/etcd/cluster.ts";
 import type { Host } from "./peers/host.ts";
 import { enterNamespaces, FOLDER, isInside, Machines } from "./peers/machines/machines.ts";
 import { within } from "./peers/measurement.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import { parseOnly, parseRuns } from "./peers/options.ts";
 import { complain, table, write } from "./peers/output.ts";
 import { compile, EXECUTABLE } from "./peers/persistent/executable.ts";
@@ -234,4 +235,7 @@ function formatMs(ms: number): string {
   return ms === Infinity ? "unanswered" : ms.toFixed(ms < 100 ? 1 : 0);
 }
 
-if (import.meta.main) Deno.exit(await runScript("sick", () => main(Deno.args)));
+if (import.meta.main) {
+  useOpenGroups();
+  Deno.exit(await runScript("sick", () => main(Deno.args)));
+}

@@ -23,6 +23,7 @@ import { Stores } from "../tests/member/cli/stores.ts";
 import { Cluster, isEtcdInstalled } from "./peers/etcd/cluster.ts";
 import { LOCALHOST } from "./peers/host.ts";
 import { median } from "./peers/measurement.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import { parseOnly, parseRuns } from "./peers/options.ts";
 import {
   advantage,
@@ -130,6 +131,7 @@ function faster({ spread, together }: Result): Summary {
   return spread.perSecond > together.perSecond ? spread : together;
 }
 
+useOpenGroups();
 const { values: options } = parseArgs({
   options: {
     runs: { type: "string", default: "3" },

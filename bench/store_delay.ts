@@ -20,6 +20,7 @@ import { isEtcdInstalled } from "./peers/etcd/cluster.ts";
 import type { Host } from "./peers/host.ts";
 import { enterNamespaces, FOLDER, isInside, Machines } from "./peers/machines/machines.ts";
 import { median, within } from "./peers/measurement.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import { parseRuns } from "./peers/options.ts";
 import { advantage, complain, medianAndRange, RATIO_LEGEND, table, write } from "./peers/output.ts";
 import { compile, EXECUTABLE } from "./peers/persistent/executable.ts";
@@ -127,4 +128,5 @@ async function measure(
   }
 }
 
+useOpenGroups();
 Deno.exit(await runScript("store_delay", () => main(Deno.args)));

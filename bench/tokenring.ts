@@ -14,6 +14,7 @@ import { parseArgs } from "node:util";
 import { isEtcdInstalled } from "./peers/etcd/cluster.ts";
 import { launcherOf } from "./peers/launcher.ts";
 import { median } from "./peers/measurement.ts";
+import { useOpenGroups } from "./peers/open_groups.ts";
 import {
   advantage,
   type Better,
@@ -76,6 +77,7 @@ function time(what: string, value: Row["value"], digits = 0): Row {
 
 const SYSTEMS = ["mpcomm", "etcd", "plain"] as const;
 
+useOpenGroups();
 const { values: { runs: runsText, only, folder: parent, short } } = parseArgs({
   options: {
     runs: { type: "string", default: "3" },

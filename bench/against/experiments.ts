@@ -12,6 +12,7 @@ import { launcherOf } from "../peers/launcher.ts";
 import { type Measurement, type Result, runTool } from "../peers/measurement.ts";
 import { MEASUREMENTS } from "../peers/measurements.ts";
 import { measureLab } from "../peers/mpcomm.ts";
+import { useOpenGroups } from "../peers/open_groups.ts";
 import { complain, write } from "../peers/output.ts";
 import { Course } from "../peers/persistent/course.ts";
 import { mpcomm as persistent } from "../peers/persistent/mpcomm.ts";
@@ -188,6 +189,7 @@ if (import.meta.main) {
     Deno.exit(2);
   }
   try {
+    useOpenGroups(executable);
     write(JSON.stringify(await experiment.measure(executable, folder)));
   } catch (error) {
     complain((error as Error).message);

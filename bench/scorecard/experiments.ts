@@ -45,6 +45,7 @@ import {
   TIMED_PAYLOAD_BYTES,
   timeMembers,
 } from "../peers/ordered/members.ts";
+import { useOpenGroups } from "../peers/open_groups.ts";
 import { complain, write } from "../peers/output.ts";
 import { Generator, HTTP, VALUE_BYTES } from "../peers/store/load.ts";
 
@@ -486,6 +487,7 @@ if (import.meta.main) {
   const experiment: Experiment = EXPERIMENTS[name as ExperimentName];
   await enterNamespaces();
   try {
+    useOpenGroups(executable);
     write(JSON.stringify(await experiment.measure({ executable: executable!, hasOffloads })));
     Deno.exit(0);
   } catch (error) {

@@ -20,6 +20,9 @@ export interface Upgrade {
 /** Makes all test helpers start this version from now on. Running processes keep theirs. */
 export function install({ executables }: Upgrade, version: Version): void {
   Deno.env.set("MPCOMM", executables[version]);
+  // The changelog's step for a group without a secret.
+  if ((Deno.env.get("MPCOMM_SECRET_FILE") || "none") !== "none") return;
+  Deno.env.set("MPCOMM_SECRET_FILE", version === "new" ? "none" : "");
 }
 
 /** Successive processes with the same address and data, like those of a systemd unit. */
