@@ -7,6 +7,7 @@ import "./app/cli/advertise_test.ts";
 import "./app/cli/command_hints_test.ts";
 import "./app/cli/examples_test.ts";
 import "./app/cli/executable_test.ts";
+import "./app/cli/explicit_listen_test.ts";
 import "./app/cli/failed_starts_test.ts";
 import "./app/cli/file_hints_test.ts";
 import "./app/cli/help_test.ts";

@@ -14,6 +14,14 @@ export interface Address {
   readonly port: number;
 }
 
+/** An address to bind. By default, a process binds exactly this address or fails. */
+export interface ListenAddress extends Address {
+  /** Set if the host only says where others reach the process, so the wildcard may be bound. */
+  readonly mayWiden?: boolean;
+  /** The option that an error suggests changing, if it isn't `--listen`. */
+  readonly option?: "--metrics" | "--live-listen";
+}
+
 /** The ports that the docs and the templates open. A peer uses its port for both UDP and TCP. */
 export const DEFAULT_MANAGER_PORT = 5678;
 export const DEFAULT_PEER_PORT = 5680;

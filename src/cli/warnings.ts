@@ -56,6 +56,10 @@ export function explainBinding(
       `${formatAddress(given)} must be forwarded to this process, which is ${listening}`,
     );
   }
+  // Many distributions map the machine's own name to loopback.
+  if (listen !== undefined && isLoopback(bound.host) && !isLoopback(listen.host)) {
+    return terminal.warn(`${listen.host} is ${bound.host} here, which no other machine can reach`);
+  }
   const isKnownAsOwn = isOwnHost(given.host) || given.host === Deno.env.get(OWN_HOST_VARIABLE);
   if (!isUnspecified(bound.host) || isKnownAsOwn) return;
   const line = isIP(given.host) === 0

@@ -1,7 +1,8 @@
 /**
- * The rule for what every command binds and advertises: a process binds the port that others are told,
- * at the host that they are told. If that host isn't a network address of this machine, as behind a
- * cloud's NAT, the process binds the wildcard address. An explicit loopback address is never widened.
+ * The rule for what every command binds and advertises. An option such as `--listen` limits who can
+ * reach a process, so its address is bound exactly. Without one, a process binds the address that
+ * others are told. If that host isn't a network address of this machine, as behind a cloud's NAT, the
+ * process binds the wildcard address instead. An explicit loopback address is never widened.
  */
 
 import {
@@ -9,6 +10,7 @@ import {
   formatAddress,
   isLoopback,
   isUnspecified,
+  type ListenAddress,
   loopbackIfWildcard,
   wildcardHostFor,
 } from "../base/address.ts";
@@ -19,7 +21,7 @@ import { airPlayHint, ListenError } from "./tcp_errors.ts";
 
 /** What the user has said about a process's address. */
 export interface AddressSettings {
-  readonly listen?: Address | undefined;
+  readonly listen?: ListenAddress | undefined;
   /** Port 0 stands for the bound port. */
   readonly advertise?: Address | undefined;
   /** The process's entry in a machines file. */
@@ -36,13 +38,18 @@ const HOST_NAME_LOOPBACKS = ["127.0.1.1", "127.0.0.1", "::1"];
 const LOOPBACK_NAME =
   /^(?:(?:.+\.)?localhost|localhost[46]?(?:\.localdomain[46]?)?|ip6-(?:localhost|loopback))\.?$/i;
 
+/** Returns the address that a process with an entry in a machines file passes to {@linkcode bind}. */
+export function listedListenAddress(listed: Address, listen: Address | undefined): ListenAddress {
+  return listen ?? { ...listed, mayWiden: true };
+}
+
 /** Returns the address to pass to {@linkcode bind}. */
 export async function chooseListenAddress(
   { listen, listed, advertise }: AddressSettings,
   getDefault: () => Address | Promise<Address>,
-): Promise<Address> {
-  const givenAddress = listen ?? listed;
-  if (givenAddress !== undefined) return givenAddress;
+): Promise<ListenAddress> {
+  if (listed !== undefined) return listedListenAddress(listed, listen);
+  if (listen !== undefined) return listen;
   const defaultAddress = await getDefault();
   if (advertise === undefined) return defaultAddress;
   // Perhaps only other machines can resolve the name.
@@ -52,6 +59,7 @@ export async function chooseListenAddress(
       ? wildcardHostFor(ip ?? defaultAddress.host)
       : advertise.host,
     port: advertise.port || defaultAddress.port,
+    mayWiden: true,
   };
   // A proxy on this machine may hold the advertised port, and forward to the default address.
   const mayHaveProxy = defaultAddress.port !== 0 || isOwnHost(ip ?? "");
@@ -62,18 +70,19 @@ export async function chooseListenAddress(
 
 /**
  * Calls `listen` with the first address of the host that belongs to this machine, or else with the
- * wildcard address. `isForeign` is true if none of the host's addresses belongs to this machine.
+ * wildcard address if `mayWiden` allows it. `isForeign` is true in the second case.
  *
  * @throws {Error} naming the address, if binding fails.
  */
 export async function bind<Socket>(
-  address: Address,
+  address: ListenAddress,
   listen: (hostname: string, isForeign: boolean) => Socket | Promise<Socket>,
   resolve: (host: string) => Promise<readonly string[]> = resolveAll,
 ): Promise<Socket> {
   const { host } = address;
   const ips = await resolve(host);
-  const mayWiden = isIP(host) === 0 ? !LOOPBACK_NAME.test(host) : !isLoopback(host);
+  const meansLoopback = isIP(host) === 0 ? LOOPBACK_NAME.test(host) : isLoopback(host);
+  const mayWiden = address.mayWiden === true && !meansLoopback;
   const hostnames = ips.map((ip) =>
     mayWiden && HOST_NAME_LOOPBACKS.includes(ip) ? wildcardHostFor(ip) : ip
   );
@@ -91,7 +100,10 @@ export async function bind<Socket>(
 }
 
 /** Like {@linkcode bind}, for a TCP server. */
-export function bindTcp<Server>(address: Address, listen: (ip: string) => Server): Promise<Server> {
+export function bindTcp<Server>(
+  address: ListenAddress,
+  listen: (ip: string) => Server,
+): Promise<Server> {
   return bind(address, (ip) => refuseOverlap(ip, address.port).then(() => listen(ip)))
     .catch((error: Error) => {
       if (error.cause instanceof Deno.errors.AddrInUse) error.message += airPlayHint(address.port);
@@ -145,13 +157,13 @@ export function advertisedAddress(
  * Returns where processes on this machine reach a server that has passed `address` to
  * {@linkcode bind}. Many machines can't reach their own public address.
  */
-export async function localAddressOf(address: Address): Promise<Address> {
+export async function localAddressOf(address: ListenAddress): Promise<Address> {
   using trial = await bind(address, (hostname) => Deno.listen({ hostname, port: 0 }));
   return { host: loopbackIfWildcard(trial.addr.hostname), port: address.port };
 }
 
 /** Returns whether the address can be bound for both TCP and UDP. */
-function isFree(address: Address): Promise<boolean> {
+function isFree(address: ListenAddress): Promise<boolean> {
   const { port } = address;
   return bindTcp(address, (hostname) => {
     Deno.listen({ hostname, port }).close();

@@ -35,7 +35,10 @@ export class MetricsServer implements AsyncDisposable {
    * @throws {Error} naming the address, if binding fails.
    */
   static async open(address: Address): Promise<MetricsServer> {
-    return await bindTcp(address, (hostname) => new MetricsServer(hostname, address.port));
+    return await bindTcp(
+      { ...address, option: "--metrics" },
+      (hostname) => new MetricsServer(hostname, address.port),
+    );
   }
 
   private constructor(hostname: string, port: number) {

@@ -5,9 +5,12 @@ import {
   formatAddress,
   isLoopback,
   isPrivate,
+  isUnspecified,
+  type ListenAddress,
   wildcardHostFor,
 } from "../base/address.ts";
 import { portHolderHint } from "../os/resource_holder.ts";
+import { commandLine } from "../os/shell_quote.ts";
 import { RejectedError } from "./authenticator.ts";
 import { describeAddress, privateNameHint } from "./named_hosts.ts";
 import { isBound } from "./overlapping_bind.ts";
@@ -17,7 +20,7 @@ import { isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 export class ListenError extends Error {
   readonly port: number;
 
-  constructor(cause: unknown, address: Address) {
+  constructor(cause: unknown, address: ListenAddress) {
     super(describeListenError(cause, address), { cause });
     this.port = address.port;
   }
@@ -43,16 +46,26 @@ export async function portInUseHint(error: unknown): Promise<string> {
     : await portInUseHint(error.cause);
 }
 
-function describeListenError(error: unknown, address: Address): string {
+function describeListenError(error: unknown, address: ListenAddress): string {
   const { host, port } = address;
   if (error instanceof Deno.errors.AddrInUse) return `Port ${port} on ${host} is already in use`;
   if (error instanceof Deno.errors.AddrNotAvailable) {
-    return `${host} is not an address of this machine`;
+    return `${host} is not an address of this machine${natHint(address)}`;
   }
   if (error instanceof Deno.errors.PermissionDenied) {
     return `No permission to listen on ${formatAddress(address)}`;
   }
   return `Can't listen on ${formatAddress(address)} (${shortReason(error)})`;
+}
+
+/** Returns what to do about an address that is on no interface, starting with a colon; or "". */
+function natHint({ host, port, option }: ListenAddress): string {
+  if (isLoopback(host) || isUnspecified(host)) return "";
+  const wildcard = formatAddress({ host: wildcardHostFor(host), port });
+  const args = option === undefined
+    ? ["--listen", wildcard, "--advertise", formatAddress({ host, port })]
+    : [option, wildcard];
+  return `: is its network or VPN up? On a cloud VM behind NAT, write ${commandLine(args)}`;
 }
 
 /** Returns a sentence to append if an unknown program has this TCP port, or "". */

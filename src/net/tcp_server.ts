@@ -2,7 +2,7 @@
  * A server for framed TCP connections. It accepts, limits and counts them, and survives any input.
  */
 
-import { type Address, unmapHost } from "../base/address.ts";
+import { type Address, type ListenAddress, unmapHost } from "../base/address.ts";
 import type { Refusal } from "../codec/refusals.ts";
 import { pause } from "../os/pause.ts";
 import { Authenticator, type GroupCipher, remoteReason } from "./authenticator.ts";
@@ -71,7 +71,7 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 const ACCEPT_RETRY_MS = 50;
 
 /** @throws {Error} naming the address, if binding fails. */
-export function listenTcp(address: Address): Promise<Deno.TcpListener> {
+export function listenTcp(address: ListenAddress): Promise<Deno.TcpListener> {
   return bindTcp(address, (hostname) => Deno.listen({ hostname, port: address.port }));
 }
 
@@ -99,7 +99,7 @@ export class TcpServer {
    * @throws {Error} naming the address, if binding fails.
    */
   static async listen(
-    address: Address,
+    address: ListenAddress,
     handler: ConnectionHandler,
     options: ServerOptions = {},
   ): Promise<TcpServer> {

@@ -14,8 +14,8 @@ import { ioTest } from "../permissions.ts";
 const BINDABLE = ["0.0.0.0", "::", "::1", "127.0.0.1", "127.0.0.2", "127.0.1.1", "10.0.0.5"];
 
 /** Returns what is bound for a host that has these addresses. */
-function boundHost(host: string, ips = [host]): Promise<string> {
-  return bind({ host, port: 1 }, (hostname) => {
+function boundHost(host: string, ips = [host], mayWiden = true): Promise<string> {
+  return bind({ host, port: 1, mayWiden }, (hostname) => {
     if (!BINDABLE.includes(hostname)) throw new Deno.errors.AddrNotAvailable();
     return hostname;
   }, () => Promise.resolve(ips));
@@ -50,6 +50,15 @@ Deno.test("loopback that was asked for is never widened", async () => {
   await assert.rejects(boundHost("127.0.0.3"), /127.0.0.3 is not an address of this machine/);
 });
 
+Deno.test("an address from an option is bound exactly, or not at all", async () => {
+  assert.equal(await boundHost("vm", ["127.0.1.1"], false), "127.0.1.1");
+  assert.equal(await boundHost("c", ["203.0.113.1", "10.0.0.5"], false), "10.0.0.5");
+  await assert.rejects(
+    boundHost("vm", ["203.0.113.1"], false),
+    /vm is not an address .* --listen 0.0.0.0:1 --advertise vm:1$/,
+  );
+});
+
 Deno.test("a port that is in use isn't bound at another address instead", async () => {
   const listen = (hostname: string) => {
     if (hostname === "10.0.0.5") throw new Deno.errors.AddrInUse();
@@ -64,9 +73,10 @@ ioTest("the advertised address is bound, unless another is given or a proxy hold
   const choose = (settings: AddressSettings) =>
     chooseListenAddress(settings, () => at("127.0.0.1:0"));
   const [advertise, other] = [at("203.0.113.1:7001"), at("10.0.0.5:7002")];
-  assert.deepEqual(await choose({ advertise }), advertise);
+  assert.deepEqual(await choose({ advertise }), { ...advertise, mayWiden: true });
   assert.deepEqual(await choose({ advertise, listen: other }), other);
-  assert.deepEqual(await choose({ advertise, listed: other }), other);
+  assert.deepEqual(await choose({ advertise, listed: other }), { ...other, mayWiden: true });
+  assert.deepEqual(await choose({ listed: advertise, listen: other }), other);
   using proxy = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   assert.deepEqual(
     await choose({ advertise: at(`127.0.0.1:${proxy.addr.port}`) }),

@@ -4,10 +4,12 @@
  * after the command has failed.
  */
 
-import { formatAddress } from "../../base/address.ts";
+import { formatAddress, isUnspecified } from "../../base/address.ts";
 import { ConfigError, type ConfigKind } from "../../cli/config_files/load_config.ts";
 import { parseMembers } from "../../cli/members_file.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { isIP } from "../../net/resolve.ts";
 import { readTextFile } from "../../os/files.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import {
@@ -70,7 +72,13 @@ function suggestListen(command: string, words: readonly string[]): string | unde
   if (command !== "manager" && command !== "coordinator") return undefined;
   const [, host = "127.0.0.1", port] = /^(?:(\S+):)?(\d+)$/.exec(words.join(" ")) ?? [];
   if (port === undefined) return undefined;
-  return `to listen there, write ${commandLine(["--listen", `${host}:${port}`])}`;
+  return `to listen there, write ${commandLine([addressOption(host), `${host}:${port}`])}`;
+}
+
+/** `--listen` would fail for a cloud VM's public address. */
+function addressOption(host: string): string {
+  const isForeign = isIP(host) !== 0 && !isUnspecified(host) && !isOwnHost(host);
+  return isForeign ? "--advertise" : "--listen";
 }
 
 /** Returns the command line that passes a config file's values as options, if `words` are such. */
@@ -89,7 +97,7 @@ async function suggestOptions(
 async function toCoordinatorOptions(words: readonly string[]): Promise<string[]> {
   const lines = [words.slice(0, -1).join(" "), words.at(-1)];
   const { listen, tdMs } = await parseCoordinatorConfig(lines.join("\n"), "");
-  return optionArgs({ "--listen": formatAddress(listen), "--td": formatSeconds(tdMs) });
+  return [addressOption(listen.host), formatAddress(listen), "--td", formatSeconds(tdMs)];
 }
 
 /** Converts `ID LOG HOST PORT`. */

@@ -59,7 +59,7 @@ export class LiveServer {
     options: LiveServerOptions = {},
   ): Promise<LiveServer> {
     return await bindTcp(
-      address,
+      { ...address, option: "--live-listen" },
       (hostname) => new LiveServer({ ...address, hostname }, page, options),
     );
   }

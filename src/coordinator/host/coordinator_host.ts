@@ -1,6 +1,6 @@
 /** Runs a single coordinator with a SQLite store. */
 
-import type { Address } from "../../base/address.ts";
+import type { Address, ListenAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpServer } from "../../net/tcp_server.ts";
@@ -65,7 +65,10 @@ export class CoordinatorHost implements RunningCoordinator {
    * @throws {Error} with a one-line message that names the address or the store. The store is then
    * closed.
    */
-  static async listen(address: Address, options: CoordinatorHostOptions): Promise<CoordinatorHost> {
+  static async listen(
+    address: ListenAddress,
+    options: CoordinatorHostOptions,
+  ): Promise<CoordinatorHost> {
     await using cleanup = new AsyncDisposableStack();
     if (typeof options.log !== "function") cleanup.use(options.log);
     const bootId = await bootIdOrRandom();

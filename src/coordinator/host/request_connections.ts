@@ -3,7 +3,7 @@
  * many.
  */
 
-import { type Address, isUnspecified } from "../../base/address.ts";
+import { isUnspecified, type ListenAddress } from "../../base/address.ts";
 import { HEADER_BYTES, readFrameLength } from "../../codec/framing.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
@@ -84,7 +84,7 @@ interface Client {
  * @throws {Error} with a one-line message that names the address.
  */
 export function listenForRequests(
-  address: Address,
+  address: ListenAddress,
   serve: ConnectionHandler,
   authenticator: Authenticator | undefined,
   onError: (error: unknown) => void,

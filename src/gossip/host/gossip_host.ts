@@ -6,7 +6,7 @@ import { Random } from "../../base/random.ts";
 import type { Refusals } from "../../codec/refusals.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { advertisedAddress } from "../../net/bind.ts";
+import { advertisedAddress, listedListenAddress } from "../../net/bind.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, type UdpMonitor } from "../../net/udp_monitor.ts";
@@ -109,7 +109,7 @@ export class GossipHost implements GossipOutbox {
   static async open(options: GossipHostOptions): Promise<GossipHost> {
     let host: GossipHost | null = null;
     const transport = await GossipTransport.open(
-      options.listen ?? options.address,
+      listedListenAddress(options.address, options.listen),
       {
         receive: (message, source) => host?.receive(message, source),
         accepted: (address) => host?.accepted(address),

@@ -3,7 +3,12 @@
  * lost on either transport.
  */
 
-import { type Address, formatAddress, readAddress } from "../../base/address.ts";
+import {
+  type Address,
+  formatAddress,
+  type ListenAddress,
+  readAddress,
+} from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
@@ -86,7 +91,7 @@ export class GossipTransport {
    * @throws {Error} with a one-line message that names the address, if the address is unavailable.
    */
   static async open(
-    address: Address,
+    address: ListenAddress,
     handler: GossipHandler,
     link: Partial<LinkSpec> = {},
     authenticator?: Authenticator,
@@ -103,7 +108,7 @@ export class GossipTransport {
   }
 
   static async #bind(
-    address: Address,
+    address: ListenAddress,
     handler: GossipHandler,
     link: Partial<LinkSpec>,
     authenticator: Authenticator | undefined,

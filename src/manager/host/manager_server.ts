@@ -1,6 +1,12 @@
 /** The group manager: a TCP server around the registry of members. */
 
-import { type Address, isLoopback, isPrivate, isUnspecified } from "../../base/address.ts";
+import {
+  type Address,
+  isLoopback,
+  isPrivate,
+  isUnspecified,
+  type ListenAddress,
+} from "../../base/address.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { listenTcp, type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
@@ -129,7 +135,10 @@ export class ManagerServer {
    * @throws {Error} with a one-line message that names the address, if the port can't be bound.
    * Errors from loading the store are passed on.
    */
-  static async listen(address: Address, options: ManagerOptions = {}): Promise<ManagerServer> {
+  static async listen(
+    address: ListenAddress,
+    options: ManagerOptions = {},
+  ): Promise<ManagerServer> {
     const manager = new ManagerServer(options);
     using cleanup = new DisposableStack();
     const listeners = [cleanup.use(await listenTcp(address))];

@@ -17,7 +17,7 @@
  * resets the connections of a process that exits. Neither causes a suspicion before the heartbeats do.
  */
 
-import { type Address, formatAddress } from "../../base/address.ts";
+import { type Address, formatAddress, type ListenAddress } from "../../base/address.ts";
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
 import type { ProcessIdentity } from "../../codec/process_identity.ts";
@@ -117,7 +117,7 @@ export class LivenessMonitor {
    *
    * @throws {Error} in the same cases as `DatagramSocket.open`.
    */
-  async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
+  async open(udp: ListenAddress, handler: DatagramHandler): Promise<DatagramSocket> {
     const { authenticator, socketOptions } = this.#options;
     for (let attempt = 1;; attempt++) {
       const socket = await DatagramSocket.open(udp, handler, authenticator, socketOptions);

@@ -1,6 +1,6 @@
 /** Determines the listen address and the advertised address of a member of a named group. */
 
-import { type Address, isUnspecified } from "../../base/address.ts";
+import { type Address, isUnspecified, type ListenAddress } from "../../base/address.ts";
 import { defaultListenAddress, type RetryOptions } from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import * as binding from "../../net/bind.ts";
@@ -58,7 +58,7 @@ export function addressSettings({ name, group, listen }: AddressOptions): bindin
 export function chooseListenAddress(
   options: AddressOptions,
   retry: RetryOptions | undefined,
-): Promise<Address> {
+): Promise<ListenAddress> {
   const { name, group, authenticator } = options;
   return binding.chooseListenAddress(
     addressSettings(options),

@@ -9,6 +9,7 @@ import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { explainBinding, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { localAddressOf } from "../../net/bind.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { prepareFileRollback } from "../../os/new_paths.ts";
 import {
@@ -36,6 +37,8 @@ export async function runParticipant(
     const { timeout: timeoutMs = REQUEST_TIMEOUT_MS } = options;
     return await msendLines({ ...config, timeoutMs, authenticator }, terminal, signals);
   }
+  // The port opens only on going online, where a failure wouldn't end the process.
+  if (options.listen !== undefined) await localAddressOf(options.listen);
   const output = new ParticipantOutput(terminal, config.id);
   let session: ParticipantSession | null = null;
   undoOnFailure(terminal, prepareFileRollback(config.log));

@@ -16,6 +16,7 @@ import {
   isLoopback,
   isPrivate,
   isUnspecified,
+  type ListenAddress,
   wildcardHostFor,
 } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
@@ -87,7 +88,7 @@ class DeliveryPort {
    * @throws {Error} with a one-line message that names the address.
    */
   async listen(
-    address: Address,
+    address: ListenAddress,
     isStillNeeded: () => boolean = () => true,
   ): Promise<Address | null> {
     await this.#closing; // The previous server may be using the same port.
@@ -242,7 +243,7 @@ export class DeliveryRoute {
         async () => ({ host: await requests.localHost(), port: 0 }),
       );
       this.#requestedPort = port ?? address.port;
-      await this.#listen(address.host);
+      await this.#listen(address);
     }
     this.#isOpen = true;
     return this.#deliveryAddress;
@@ -301,8 +302,8 @@ export class DeliveryRoute {
    * Listens on the requested port. Returns false if the port turns out to be no longer needed once
    * it is open.
    */
-  async #listen(host: string, isStillNeeded?: () => boolean): Promise<boolean> {
-    const address = await this.#port.listen({ host, port: this.#requestedPort }, isStillNeeded);
+  async #listen(at: Omit<ListenAddress, "port">, isStillNeeded?: () => boolean): Promise<boolean> {
+    const address = await this.#port.listen({ ...at, port: this.#requestedPort }, isStillNeeded);
     if (address === null) return false;
     this.#usesObservedHost = false;
     void this.#closeOutbound();
@@ -418,7 +419,7 @@ export class DeliveryRoute {
     try {
       const hosts = await resolveAll(host);
       if (!isWaiting() || hosts.includes(this.#port.address?.host ?? "")) return false;
-      return await this.#listen(host, isWaiting);
+      return await this.#listen({ host }, isWaiting);
     } catch (error) {
       this.#warn(`${(error as Error).message}; trying again`);
       return false;

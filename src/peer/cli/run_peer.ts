@@ -76,7 +76,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   const openPeer = (port: number) =>
     PeerHost.open({
       ownsThread: true,
-      listen: { host: listen.host, port },
+      listen: { ...listen, port },
       controlPort: options.controlPort ?? port,
       topology,
       region: options.region ?? null,

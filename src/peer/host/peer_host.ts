@@ -3,7 +3,12 @@
  * runs and fetch journals.
  */
 
-import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import {
+  type Address,
+  formatAddress,
+  isUnspecified,
+  type ListenAddress,
+} from "../../base/address.ts";
 import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { isThrottled } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
@@ -121,7 +126,7 @@ export interface PeerStats extends GroupStats, GroupTraffic {
 
 export interface PeerHostOptions extends LinkSettings {
   /** The UDP address for multicasts; port 0 means any port. */
-  readonly listen: Address;
+  readonly listen: ListenAddress;
   /** The TCP port for control; 0 for any. */
   readonly controlPort: number;
   /** Authenticates other processes. By default all are accepted. */

@@ -18,7 +18,7 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import type { Address } from "../../base/address.ts";
+import { type Address, isUnspecified, type ListenAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { readSettings, type Warn } from "../../cli/config_files/config_file.ts";
 import { type Entry, FileSchema, withPrefixes } from "../../cli/config_files/file_schema.ts";
@@ -94,11 +94,8 @@ const COORDINATOR_SCHEMA = new FileSchema({
   fields: {
     port: [...PORT_NAMES, ...COORDINATOR_PORT_NAMES],
     td: withOptionalPrefixes(COORDINATOR_PREFIXES, TD_NAMES),
-    listen: [
-      ...HOST_NAMES,
-      ...COORDINATOR_HOST_NAMES,
-      ...withOptionalPrefixes(COORDINATOR_PREFIXES, BIND_NAMES),
-    ],
+    listen: withOptionalPrefixes(COORDINATOR_PREFIXES, BIND_NAMES),
+    host: [...HOST_NAMES, ...COORDINATOR_HOST_NAMES],
   },
   unusedSettings: [{
     names: [
@@ -140,7 +137,7 @@ const PARTICIPANT_SCHEMA = new FileSchema({
 });
 
 export interface CoordinatorConfig {
-  readonly listen: Address;
+  readonly listen: ListenAddress;
   /** The persistence threshold. */
   readonly tdMs: Millis;
 }
@@ -172,17 +169,21 @@ export async function parseCoordinatorConfig(
   path: string,
 ): Promise<CoordinatorConfig> {
   const config = await readSettings(text, path, COORDINATOR_SCHEMA);
-  const host = config.find("listen");
-  const listen = readSetting(
+  const hostField = config.find("listen") === undefined ? "host" : "listen";
+  const host = config.find(hostField);
+  const address = readSetting(
     config,
     path,
-    host === undefined ? "port" : "listen",
+    host === undefined ? "port" : hostField,
     "the port",
     (text) => {
       if (host === undefined && /^\d+$/.test(text)) return parseAddress(`0.0.0.0:${text}`);
       return parseLenientAddress(withPort(text, host && config.find("port")), 0);
     },
   );
+  // Participants read `host` too, so like an entry in a machines file it may be a public address.
+  const mayWiden = host !== undefined && hostField === "host" && !isUnspecified(address.host);
+  const listen = mayWiden ? { ...address, mayWiden } : address;
   return { listen, tdMs: readSetting(config, path, "td", "td in seconds", parseSeconds) };
 }
 

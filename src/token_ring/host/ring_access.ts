@@ -6,7 +6,7 @@
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { RejectedError } from "../../net/authenticator.ts";
-import { bind } from "../../net/bind.ts";
+import { bind, listedListenAddress } from "../../net/bind.ts";
 import { identifyServer } from "../../net/identify_server.ts";
 import { HandshakeTimeoutError, NoHandshakeError } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
@@ -211,7 +211,7 @@ export class RingConnector {
 
 /** @throws {Error} as opening the node would, if its UDP address can't be bound. */
 async function requireFreeAddress({ machines, self, listen }: RingConnectorOptions): Promise<void> {
-  const address = listen ?? machines[self]!.address;
+  const address = listedListenAddress(machines[self]!.address, listen);
   const { port } = address;
   await bind(
     address,

@@ -7,7 +7,7 @@ import { type Address, formatAddress, unmapHost } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { AddressBook } from "../../net/address_book.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { localAddressOf } from "../../net/bind.ts";
+import { listedListenAddress, localAddressOf } from "../../net/bind.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
 import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
@@ -123,7 +123,7 @@ export async function localNodeAddress(
   },
 ): Promise<RingNodeAddress> {
   const { name: node, address: listedAddress } = machines[self]!;
-  const address = await localAddressOf(listen ?? listedAddress);
+  const address = await localAddressOf(listedListenAddress(listedAddress, listen));
   const leaseMs = givenLeaseMs ?? DEFAULT_LEASE_MS;
   const adoptsLease = givenLeaseMs === undefined;
   const { group } = await identifyRing(machines, leaseMs);

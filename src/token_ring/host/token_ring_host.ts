@@ -4,7 +4,7 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { requireVerifiableAddress } from "../../net/bind.ts";
+import { listedListenAddress, requireVerifiableAddress } from "../../net/bind.ts";
 import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { UdpMonitor } from "../../net/udp_monitor.ts";
@@ -172,7 +172,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const { ring, list, group } = await identifyRing(machines, leaseMs);
     let host: TokenRingHost | null = null;
     const socket = await DatagramSocket.open(
-      options.listen ?? address,
+      listedListenAddress(address, options.listen),
       {
         receive: (bytes, from) => host?.receive(bytes, from),
         endTurn: () => host?.endTurn(),

@@ -132,7 +132,6 @@ cloudTest("a node that is a quorum by itself needs --listen behind NAT", async (
   for (const command of [ring, "chat", "member", durable]) {
     await assertRefuses(startAda(1, command));
   }
-  await assertRefuses(startAda(1, `${ring} --listen ${PUBLIC[0]}:7001`));
   const lock = (place: number, command: string) =>
     start(cloud, place, `${command} ada lock --machines ${folder}/one -- true`);
   await assertRefuses(lock(1, ring));
@@ -170,20 +169,28 @@ cloudTest(
   "a server whose name is 127.0.1.1 delivers to a participant's public address",
   async (cloud) => {
     cloud.point("vm", "127.0.1.1");
-    await start(cloud, 0, "coordinator --listen vm:5000 --td 9 --store :memory:").complaint(
+    await Deno.writeTextFile(`${cloud.folder}/conf`, "host = vm:5000\ntd = 9\n");
+    await start(cloud, 0, `coordinator ${cloud.folder}/conf --store :memory:`).complaint(
       /as vm, .* 0.0.0.0:5000/,
     );
     const participant = start(
       cloud,
       1,
       `participant --id a --log ${cloud.folder}/log --coordinator ${PUBLIC[0]}:5000 ` +
-        `--advertise ${PUBLIC[1]}:5001 --metrics ${PUBLIC[1]}:9100`,
+        `--advertise ${PUBLIC[1]}:5001`,
     );
     await participant.type("register 5001\nmsend hello\n");
-    await participant.complaint(/listening on 0.0.0.0:9100/);
+    await participant.complaint(/listening on 0.0.0.0:5001/);
     await participant.event("message");
   },
 );
+
+cloudTest("--listen with a name for 127.0.1.1 stays on loopback, and warns", async (cloud) => {
+  cloud.point("vm", "127.0.1.1");
+  const manager = start(cloud, 0, "manager --listen vm:5678");
+  assert.equal((await manager.event("listening")).address, "127.0.1.1:5678");
+  await manager.complaint(/vm is 127.0.1.1 here/);
+});
 
 cloudTest("compare names the peer that UDP doesn't reach", async (cloud) => {
   await addRule(cloud, 1, "input", "meta l4proto udp drop");

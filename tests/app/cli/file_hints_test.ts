@@ -92,6 +92,7 @@ ioTest("a server that is given a port or an address suggests --listen", async ()
   for (const command of ["manager", "coordinator"]) {
     await refuses([command, "5000"], /--listen 127\.0\.0\.1:5000$/m);
     await refuses([command, "0.0.0.0:5000"], /--listen 0\.0\.0\.0:5000$/m);
+    await refuses([command, "203.0.113.1:5000"], /--advertise 203\.0\.113\.1:5000$/m);
   }
 });
 

@@ -73,6 +73,18 @@ ioTest(
     }),
 );
 
+Deno.test("only a host that participants read too may be a coordinator's public address", async () => {
+  const listenOf = async (text: string) => (await parseCoordinatorConfig(text, "c.conf")).listen;
+  const address = { host: "10.8.0.1", port: 6600 };
+  for (const key of ["host", "coordinatorIP"]) {
+    const listen = await listenOf(`${key}=10.8.0.1\nport=6600\ntd=2`);
+    assert.deepEqual(listen, { ...address, mayWiden: true });
+  }
+  assert.deepEqual(await listenOf("10.8.0.1:6600\n2"), address);
+  assert.deepEqual(await listenOf("listen=10.8.0.1:6600\ntd=2"), address);
+  assert.deepEqual(await listenOf("host=vm\nbind=10.8.0.1\nport=6600\ntd=2"), address);
+});
+
 ioTest("a participant's file may name several coordinators", async () => {
   const coordinator = [{ host: "10.0.0.1", port: 6600 }, { host: "::1", port: 6601 }];
   for (

@@ -5,7 +5,7 @@
  * leader.
  */
 
-import { type Address, formatAddress } from "../../../base/address.ts";
+import { type Address, formatAddress, type ListenAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import { splitFrames } from "../../../codec/framing.ts";
 import type { Authenticator } from "../../../net/authenticator.ts";
@@ -97,7 +97,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
    *
    * @throws {Error} with a one-line message that names the address.
    */
-  static async listen(address: Address, options: ReplicaHostOptions): Promise<ReplicaHost> {
+  static async listen(address: ListenAddress, options: ReplicaHostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options, await bootIdOrRandom());
     const serve = (connection: TcpConnection) => host.#serve(connection);
     host.#server = await listenForRequests(
