@@ -10,6 +10,7 @@ import "./app/cli/executable_test.ts";
 import "./app/cli/explicit_listen_test.ts";
 import "./app/cli/failed_starts_test.ts";
 import "./app/cli/file_hints_test.ts";
+import "./app/cli/file_modes_test.ts";
 import "./app/cli/help_test.ts";
 import "./app/cli/identify_server_test.ts";
 import "./app/cli/metrics_test.ts";

@@ -71,7 +71,7 @@ func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
 	if path == "" {
 		return encodeLine("snapshot", record), nil
 	}
-	file, err := os.Create(path)
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,12 @@
 /** Writes that survive a crash or a power failure. */
 
 import { basename, dirname, join } from "node:path";
+import {
+  type FilePermissions,
+  inheritPermissions,
+  OWNER_ONLY,
+  readPermissions,
+} from "./file_modes.ts";
 import { syncFile, syncFileSync } from "./file_sync.ts";
 import { blockThread } from "./pause.ts";
 
@@ -12,8 +18,10 @@ export interface ReplaceOptions {
   readonly isOnlyWriter?: boolean;
   /** Renames the temporary file. Override it to lock the file first. */
   readonly rename?: ((tempPath: string, path: string) => void) | undefined;
-  /** The file's permissions, before the umask applies. */
+  /** The file's mode, before the umask applies. By default, an existing file keeps its own. */
   readonly mode?: number;
+  /** Like `mode`, but only if the file doesn't exist. By default, for the owner alone. */
+  readonly newFileMode?: number;
 }
 
 /**
@@ -37,13 +45,22 @@ const RENAME_RETRY_MS = 20;
 export function replaceDurably(
   path: string,
   contents: string,
-  { isOnlyWriter = false, rename = renameFile, mode }: ReplaceOptions = {},
+  { isOnlyWriter = false, rename = renameFile, mode, newFileMode = OWNER_ONLY }: ReplaceOptions =
+    {},
 ): void {
   const folder = dirname(path);
   const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
   const tempPath = join(folder, `.${basename(path)}${uniqueSuffix}.new`);
+  const original = mode === undefined ? readPermissions(path) : null;
+  // A crash may have left the file behind, with another mode or owner.
+  if (isOnlyWriter) removeTempFile(tempPath);
   try {
-    writeDurably(tempPath, contents, mode);
+    writeDurably(
+      tempPath,
+      contents,
+      mode ?? (newFileMode & (original?.mode ?? newFileMode)),
+      original,
+    );
     rename(tempPath, path);
   } catch (error) {
     removeTempFile(tempPath);
@@ -127,9 +144,15 @@ function isUnsyncable(error: unknown): boolean {
   return UNSYNCABLE_ERRNOS.has(code);
 }
 
-/** Writes a file in place, and syncs it, but not its folder. */
-export function writeDurably(path: string, contents: string, mode = 0o666): void {
+/** Writes a file in place, and syncs it, but not its folder. It inherits from `original`. */
+export function writeDurably(
+  path: string,
+  contents: string,
+  mode = OWNER_ONLY,
+  original: FilePermissions | null = null,
+): void {
   using file = Deno.openSync(path, { write: true, create: true, truncate: true, mode });
+  if (original !== null) inheritPermissions(path, original);
   const bytes = new TextEncoder().encode(contents);
   for (let written = 0; written < bytes.length;) written += file.writeSync(bytes.subarray(written));
   syncFileSync(file, path, "all");

@@ -1,6 +1,7 @@
 /** File helpers: bounded reads, safe overwrites, temporary folders and error messages. */
 
 import { basename, dirname, join, resolve } from "node:path";
+import { SHAREABLE } from "./file_modes.ts";
 import { decodeText } from "./text_source.ts";
 import { fallbackUnlessTransient } from "./transient_error.ts";
 
@@ -170,9 +171,10 @@ function invalidLineSuffix(bytes: Uint8Array): string {
 export async function writeChunks(
   path: string,
   chunks: Iterable<string | Uint8Array>,
+  mode = SHAREABLE,
 ): Promise<void> {
   const encoder = new TextEncoder();
-  using file = await Deno.open(path, { write: true, create: true, truncate: true });
+  using file = await Deno.open(path, { write: true, create: true, truncate: true, mode });
   for (const chunk of chunks) {
     const bytes = typeof chunk === "string" ? encoder.encode(chunk) : chunk;
     for (let written = 0; written < bytes.length;) {

@@ -3,6 +3,7 @@
 import { dirname, normalize } from "node:path";
 import { syncFolderSync } from "./durable_file.ts";
 import { tryLockPath } from "./file_lock.ts";
+import { OWNER_ONLY_FOLDER } from "./file_modes.ts";
 
 /**
  * Durably creates a folder and any missing parents. Returns a function that removes the new folders
@@ -10,7 +11,7 @@ import { tryLockPath } from "./file_lock.ts";
  *
  * @throws {Error} from Deno, in which case nothing was created.
  */
-export function makeFolders(folder: string): () => void {
+export function makeFolders(folder: string, mode = OWNER_ONLY_FOLDER): () => void {
   const missingFolders: string[] = [];
   for (let path = folder; isMissing(path) && path !== dirname(path); path = dirname(path)) {
     // `new/../old` can't be found until `new` exists.
@@ -18,7 +19,7 @@ export function makeFolders(folder: string): () => void {
   }
   const undo = () => missingFolders.forEach(removeEmptyFolder);
   try {
-    Deno.mkdirSync(folder, { recursive: true });
+    Deno.mkdirSync(folder, { recursive: true, mode });
     for (const path of missingFolders) syncFolderSync(dirname(path));
   } catch (error) {
     undo();

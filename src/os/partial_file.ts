@@ -3,6 +3,7 @@
 import { realpathSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { FileLock } from "./file_lock.ts";
+import { OWNER_ONLY } from "./file_modes.ts";
 import { isFileAtPath } from "./files.ts";
 import { TransientError } from "./transient_error.ts";
 
@@ -19,7 +20,7 @@ export class PartialFile implements Disposable {
   readonly file: Deno.FsFile;
 
   /** @throws {Error} from Deno, or a `TransientError` if another process is writing the file. */
-  constructor(destination: string, mode: number) {
+  constructor(destination: string) {
     using resources = new DisposableStack();
     const exists = statSync(destination, { throwIfNoEntry: false }) !== undefined;
     this.destination = exists ? realpathSync(destination) : destination;
@@ -32,7 +33,7 @@ export class PartialFile implements Disposable {
     if (statSync(this.path, { throwIfNoEntry: false })?.isFile()) openLocked();
     lock.release();
     rmSync(this.path, { force: true });
-    this.file = openLocked({ write: true, createNew: true, mode });
+    this.file = openLocked({ write: true, createNew: true, mode: OWNER_ONLY });
     resources.defer(() => this.isAtPath && rmSync(this.path));
     this.#resources = resources.move();
   }

@@ -95,7 +95,7 @@ export async function writeSnapshotFile(
   record: string,
   writeState: FileStateOptions["writeSnapshot"] | null,
 ): Promise<void> {
-  const file = await open(path, "w");
+  const file = await open(path, "w", 0o600);
   // Writes are chained, so that they keep their order and their errors if they aren't awaited.
   let written = writeAll(file, `${record}\n`);
   try {

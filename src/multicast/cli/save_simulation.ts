@@ -8,6 +8,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { minOneWayDelayMs } from "../../net/emulation/link_spec.ts";
 import type { Topology } from "../../net/emulation/topology.ts";
+import { SHAREABLE } from "../../os/file_modes.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { isPropertyRequired } from "../../report/checked_properties.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
@@ -116,7 +117,8 @@ async function writeLogs(
     latencyOf: "last-delivery",
     metadata: { order, seed, traceHash, replay: command, ...notes },
   } as const;
-  const directory = await writeRun(historyFolder, order, run.journals.values(), runInfo, trace);
+  const journals = run.journals.values();
+  const directory = await writeRun(historyFolder, order, journals, runInfo, trace, SHAREABLE);
   terminal.event({ event: "history", directory, seed });
   terminal.print(`Logs of seed ${seed}: ${directory}`);
 }

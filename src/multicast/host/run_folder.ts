@@ -19,6 +19,7 @@ import type { NetworkTrace } from "../../history/network_trace.ts";
 import { formatRunInfo, type RunInfo } from "../../history/run.ts";
 import { renameFile } from "../../os/durable_file.ts";
 import { tryLockPath } from "../../os/file_lock.ts";
+import { OWNER_ONLY } from "../../os/file_modes.ts";
 import { readBoundedFile, writeChunks } from "../../os/files.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient, TransientError } from "../../os/transient_error.ts";
@@ -69,6 +70,7 @@ export async function checkRunFolder(dir: string, orders: readonly string[]): Pr
  * and removes the runs of the same order in later rounds.
  *
  * @param trace The network trace, if there is one.
+ * @param mode The mode of the files, before the umask applies.
  * @throws {Error} naming the path, if a file can't be written, or if the run has no events and
  * would replace an earlier one.
  */
@@ -78,13 +80,14 @@ export async function writeRun(
   journals: Iterable<Journal>,
   runInfo: RunInfo,
   trace: NetworkTrace | null = null,
+  mode = OWNER_ONLY,
 ): Promise<string> {
   const directory = `${dir}/${order}`;
   await withFileContext(directory, () => Deno.mkdir(directory, { recursive: true }));
   return await withFolderLock(directory, async () => {
     const draft = await createDraft(dir, order);
     try {
-      await writeFiles(draft, journals, runInfo, trace);
+      await writeFiles(draft, journals, runInfo, trace, mode);
     } catch (error) {
       await removeDraft(draft).catch(() => {}); // The disk may be full.
       throw error;
@@ -115,12 +118,13 @@ async function writeFiles(
   journals: Iterable<Journal>,
   runInfo: RunInfo,
   trace: NetworkTrace | null,
+  mode: number,
 ): Promise<void> {
   const eventCounts: (number | null)[] = Array(runInfo.processes).fill(null);
   const fileSizes: Record<string, number> = {};
   const write = async (name: string, chunks: Iterable<string>) => {
     const file = `${draft}/${name}`;
-    await withFileContext(file, () => writeChunks(file, chunks));
+    await withFileContext(file, () => writeChunks(file, chunks, mode));
     fileSizes[name] = (await Deno.stat(file)).size;
   };
   const journalList = [...journals];
@@ -201,7 +205,8 @@ async function commitDraft(directory: string): Promise<boolean> {
     await checkNoForeignFiles(directory, `; the new logs are in ${draft}`);
     if (draftMetadata !== olderMetadata) await removeRun(directory);
     await withFileContext(directory, async () => {
-      await Deno.writeTextFile(`${draft}/copy`, draftMetadata);
+      const { mode } = await Deno.stat(`${draft}/${RUN_METADATA_FILE}`);
+      await writeChunks(`${draft}/copy`, [draftMetadata], mode ?? OWNER_ONLY);
       renameFile(`${draft}/copy`, `${directory}/${RUN_METADATA_FILE}`);
       for (const name of (await listFiles(draft)).filter(isWrittenFile)) {
         if (name !== RUN_METADATA_FILE) {

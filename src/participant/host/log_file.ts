@@ -11,6 +11,7 @@
 import { Buffer } from "node:buffer";
 import { appendOptions, appendSome } from "../../os/append_file.ts";
 import { FileLock } from "../../os/file_lock.ts";
+import { OWNER_ONLY } from "../../os/file_modes.ts";
 import { syncFile } from "../../os/file_sync.ts";
 import { describeFileError, isFileAtPath, resolvePath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
@@ -203,12 +204,7 @@ export class LogFile {
       const info = await this.#lock.file!.stat();
       // Another program may have just rotated the file.
       if (info.size < this.#lengthBytes || !isFileAtPath(info, this.#path)) return false;
-      await rotateLog(
-        this.#path,
-        this.#lock,
-        { mode: info.mode, writtenAt: this.#writtenAt },
-        bytes,
-      );
+      await rotateLog(this.#path, this.#lock, { info, writtenAt: this.#writtenAt }, bytes);
     } catch (error) {
       if (this.#rotationFailedAt === null) {
         this.onRotationFailed(`Cannot rotate ${this.#path}: ${describeFileError(error)}`);
@@ -300,8 +296,8 @@ async function openAndLock(
 
 async function openFile(path: string, mode: number | null): Promise<Deno.FsFile> {
   try {
-    const options = { ...appendOptions(), create: true };
-    return await Deno.open(path, mode === null ? options : { ...options, mode: mode & 0o777 });
+    const options = { ...appendOptions(), create: true, mode: (mode ?? OWNER_ONLY) & 0o777 };
+    return await Deno.open(path, options);
   } catch (error) {
     throw toWriteError(path, error);
   }

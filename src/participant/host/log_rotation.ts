@@ -15,6 +15,7 @@
 
 import { appendOptions } from "../../os/append_file.ts";
 import type { FileLock } from "../../os/file_lock.ts";
+import { inheritPermissions, OWNER_ONLY } from "../../os/file_modes.ts";
 import { syncFile } from "../../os/file_sync.ts";
 import { isFileAtPath } from "../../os/files.ts";
 import { directoryPrefix, syncParentFolder } from "../../persistent/host/file_paths.ts";
@@ -61,7 +62,7 @@ export async function listParts(logPath: string): Promise<string[]> {
 export async function rotateLog(
   logPath: string,
   lock: FileLock,
-  { mode, writtenAt }: { readonly mode: number | null; readonly writtenAt: number },
+  { info, writtenAt }: { readonly info: Deno.FileInfo; readonly writtenAt: number },
   bytes: Uint8Array,
 ): Promise<void> {
   const path = await resolveLink(logPath);
@@ -71,8 +72,8 @@ export async function rotateLog(
   let file: Deno.FsFile | undefined;
   try {
     await syncParentFolder(path);
-    const options = { ...appendOptions(), createNew: true, mode: (mode ?? 0o666) & 0o777 };
-    file = await Deno.open(tempPath, options);
+    file = await Deno.open(tempPath, { ...appendOptions(), createNew: true, mode: OWNER_ONLY });
+    inheritPermissions(tempPath, info);
     for (let offset = 0; offset < bytes.length;) offset += await file.write(bytes.subarray(offset));
     await syncFile(file, tempPath, "data");
     lock.replace(file, tempPath, path);

@@ -7,6 +7,7 @@
  */
 
 import { FileLock } from "../../os/file_lock.ts";
+import { inheritPermissions, OWNER_ONLY, readPermissions } from "../../os/file_modes.ts";
 import { syncFile } from "../../os/file_sync.ts";
 import { describeFileError, isFileAtPath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
@@ -31,7 +32,6 @@ const encoder = new TextEncoder();
  */
 export class QueueFile {
   readonly path: string;
-  readonly #logPath: string;
   readonly #id: MemberId;
   readonly #queue = new MessageQueue();
   /** The file offset of the status byte of each message in `#queue`. */
@@ -46,7 +46,6 @@ export class QueueFile {
   /** Creates the queue that belongs to a log. It is empty until it is loaded. */
   constructor(logPath: string, id: MemberId) {
     this.path = `${logPath}.queue`;
-    this.#logPath = logPath;
     this.#id = id;
     this.#lock = new FileLock(this.path);
   }
@@ -177,15 +176,15 @@ export class QueueFile {
   /** Atomically replaces the file with one that holds these messages. */
   async #rewrite(messages: readonly QueuedMessage[]): Promise<void> {
     const lines = [formatQueueHeader(this.#id), ...messages.map(formatQueueLine)];
-    // Use the log's permissions, since the queue holds the same kind of data.
-    const mode = ((await Deno.stat(this.#logPath).catch(() => null))?.mode ?? 0o600) & 0o777;
+    const original = readPermissions(this.path);
     const file = await Deno.open(this.#tempPath, {
       write: true,
       create: true,
       truncate: true,
-      mode,
+      mode: OWNER_ONLY,
     });
     try {
+      if (original !== null) inheritPermissions(this.#tempPath, original);
       await writeAndSync(file, this.#tempPath, 0, encoder.encode(lines.join("")));
       this.#lock.replace(file, this.#tempPath);
       await syncParentFolder(this.path);

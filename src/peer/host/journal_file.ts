@@ -16,6 +16,7 @@ import { dirname } from "node:path";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Journal } from "../../history/journal.ts";
 import { formatJournal } from "../../history/json_lines.ts";
+import { OWNER_ONLY } from "../../os/file_modes.ts";
 import { describeFileError, openToWrite } from "../../os/files.ts";
 import { checkWritable } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
@@ -131,7 +132,11 @@ export class JournalFile {
   }
 
   #ensureOpen(): Deno.FsFile {
-    return this.#file ??= Deno.openSync(this.#path, { append: true, create: true });
+    return this.#file ??= Deno.openSync(this.#path, {
+      append: true,
+      create: true,
+      mode: OWNER_ONLY,
+    });
   }
 
   async #writeRun(openRun: OpenRun): Promise<void> {

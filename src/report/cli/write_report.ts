@@ -4,6 +4,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed, sendReportToLab } from "../../cli/lab_relay.ts";
 import { undoOnFailure } from "../../cli/rollback.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { SHAREABLE_FOLDER } from "../../os/file_modes.ts";
 import { describeFileError, openToWrite, overwriteWithRollback } from "../../os/files.ts";
 import { checkWritable, makeFolders } from "../../os/new_paths.ts";
 import { HTML_PREFIX } from "../html_prefix.ts";
@@ -141,7 +142,7 @@ export async function makeOutputFolder(
   terminal: Terminal,
 ): Promise<void> {
   try {
-    undoOnFailure(terminal, makeFolders(folder));
+    undoOnFailure(terminal, makeFolders(folder, SHAREABLE_FOLDER));
     await checkWritable(folder);
   } catch (error) {
     throw inputError(error, option, `Cannot write to ${folder}: ${describeFileError(error)}`);

@@ -22,6 +22,7 @@ import {
 } from "../../codec/validation.ts";
 import type { DirectedLink } from "../../net/emulation/topology.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
+import { SHAREABLE } from "../../os/file_modes.ts";
 import { describeFileError, overwriteWithRollback, readTextFile } from "../../os/files.ts";
 
 const FORMAT_VERSION = 1;
@@ -164,7 +165,7 @@ export async function writeSavedRun(path: string, run: SavedRun): Promise<void> 
 
 async function replaceFile(path: string, text: string): Promise<void> {
   try {
-    replaceDurably(path, text, { isOnlyWriter: true });
+    replaceDurably(path, text, { isOnlyWriter: true, newFileMode: SHAREABLE });
   } catch (error) {
     // A file can be writable even if its folder isn't.
     if (!(error instanceof Deno.errors.PermissionDenied)) throw error;

@@ -12,6 +12,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
+import { SHAREABLE } from "../../os/file_modes.ts";
 import { describeFileError } from "../../os/files.ts";
 import { loadReportAssets } from "../../report/cli/report_assets.ts";
 import { HTML_PREFIX } from "../../report/html_prefix.ts";
@@ -132,7 +133,7 @@ export class ClassFiles {
 /** Writes a file whole or not at all. */
 function writeFile(path: string, contents: string): void {
   try {
-    replaceDurably(path, contents);
+    replaceDurably(path, contents, { newFileMode: SHAREABLE });
   } catch (error) {
     throw new Error(`Cannot write ${path}: ${describeFileError(error)}`, { cause: error });
   }

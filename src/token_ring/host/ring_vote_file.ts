@@ -28,6 +28,12 @@ import { VoteFileLock } from "./vote_file_lock.ts";
 
 const MAX_FILE_BYTES = 1024 * 1024;
 
+/**
+ * Accounts that take turns running a node, such as a user and root, must read each other's file. It
+ * holds no messages, and its default folder is private.
+ */
+const VOTE_FILE_MODE = 0o644;
+
 /** A problem with a state file. The message is one line and names the file. */
 export class VoteFileError extends Error {
   override name = "VoteFileError";
@@ -175,6 +181,7 @@ function writeVoteFile(
   try {
     replaceDurably(path, `${JSON.stringify(contents, null, 2)}\n`, {
       isOnlyWriter: true,
+      newFileMode: VOTE_FILE_MODE,
       rename: lock?.replace.bind(lock),
     });
   } catch (error) {

@@ -38,14 +38,14 @@ const namesIn = (folder: TemporaryFolder) =>
 ioTest("a log is rotated before it exceeds its size, and continues without its parts", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log`;
-  await Deno.writeTextFile(path, "", { mode: 0o600 });
+  await Deno.writeTextFile(path, "", { mode: 0o660 });
   assert.deepEqual(await logMore(path, 10, 1024), []);
   assert.deepEqual(await numbersIn(path), upTo(10));
   const parts = await listParts(path);
   assert.equal(parts.length, 3);
   for (const { size, mode } of [...parts, path].map((each) => Deno.statSync(each))) {
     assert.ok(size <= 1024);
-    if (has("POSIX files")) assert.equal(mode! & 0o777, 0o600);
+    if (has("POSIX files")) assert.equal(mode! & 0o777, 0o660);
   }
   for (const part of parts) await Deno.remove(part);
   await logMore(path, 1);

@@ -329,7 +329,7 @@ class Group(asyncio.SubprocessProtocol):
             fields["state"] = text
         elif digest is not None:
             fields["digest"] = to_json(digest)
-        with open(path, "wb") as file:
+        with open(path, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
             file.writelines((encode_record(self._requests.rows(), **fields).encode(), b"\n"))
             if text is None:
                 self._state.write_snapshot(file)

@@ -7,10 +7,11 @@
  * would delay the syncs of a coordinator on the same disk.
  */
 
-import { rmSync, statSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
 import { renameFile } from "../../../os/durable_file.ts";
+import { inheritPermissions, OWNER_ONLY, readPermissions } from "../../../os/file_modes.ts";
 import { syncFile } from "../../../os/file_sync.ts";
 import { PartialFile } from "../../../os/partial_file.ts";
 import { syncParentFolder } from "../../../persistent/host/file_paths.ts";
@@ -100,11 +101,12 @@ class TempStoreFile implements StoreSink, Disposable {
     this.#path = path;
     this.#isBackup = isBackup;
     try {
-      const replacedStats = statSync(path, { throwIfNoEntry: false });
-      // A new store that SQLite creates gets these permissions too.
-      const mode = isBackup || replacedStats !== undefined ? 0o600 : 0o644;
-      this.#partial = resources.use(new PartialFile(path, mode));
-      if (replacedStats !== undefined && !isBackup) this.#inheritPermissions(replacedStats);
+      const original = isBackup ? null : readPermissions(path);
+      this.#partial = resources.use(new PartialFile(path));
+      if (original !== null) {
+        // SQLite must be able to write the new file, even if the original is read-only.
+        inheritPermissions(this.#partial.path, { ...original, mode: original.mode! | OWNER_ONLY });
+      }
     } catch (error) {
       throw toFileError(error, path);
     }
@@ -176,22 +178,6 @@ class TempStoreFile implements StoreSink, Disposable {
 
   [Symbol.dispose](): void {
     this.#resources.dispose();
-  }
-
-  /**
-   * Copies the replaced file's owner and mode, since root often restores a store for a coordinator
-   * that runs as another user.
-   */
-  #inheritPermissions({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
-    if (Deno.build.os === "windows") return;
-    try {
-      Deno.chownSync(this.#partial.path, uid, gid);
-    } catch (error) {
-      // With a different owner, the same permissions would give other users access.
-      if (error instanceof Deno.errors.PermissionDenied) return;
-      throw error;
-    }
-    Deno.chmodSync(this.#partial.path, mode & 0o666 | 0o600);
   }
 
   async #flushIfDue(): Promise<void> {

@@ -10,6 +10,7 @@
 
 import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { createDatabaseFile } from "../../../os/file_modes.ts";
 import { NO_AUTOMATIC_CHECKPOINTS } from "../../../os/sqlite_checkpoint.ts";
 import { dropBackupChecksum, hasBackupChecksum, verifyBackup } from "./sqlite_backup.ts";
 import {
@@ -136,6 +137,7 @@ export class WriterConnection {
     isExclusive: boolean,
   ) {
     using resources = new DisposableStack();
+    if (preparedFiles !== null) createDatabaseFile(path);
     const db = resources.use(
       new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_TIMEOUT_MS }),
     );

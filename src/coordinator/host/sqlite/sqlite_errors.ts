@@ -1,6 +1,7 @@
 /** Describes failures of a store's file in one line that names the file. */
 
 import { existsSync, realpathSync } from "node:fs";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { describeFileError } from "../../../os/files.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import { TransientError } from "../../../os/transient_error.ts";
@@ -185,7 +186,7 @@ function diagnoseAccess(path: string): Error | null {
   const error = probeStoreWritable(path);
   if (error !== null) return error;
   try {
-    Deno.openSync(path, { write: true, create: true }).close();
+    Deno.openSync(path, { write: true, create: true, mode: OWNER_ONLY }).close();
     Deno.removeSync(Deno.makeTempFileSync({ dir: directoryPrefix(realpathSync(path)) }));
     return null;
   } catch (error) {

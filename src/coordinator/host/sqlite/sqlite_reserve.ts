@@ -8,6 +8,7 @@
  */
 
 import { statSync } from "node:fs";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { describeFileError } from "../../../os/files.ts";
 import { DISK_FULL_REASON } from "./sqlite_errors.ts";
 
@@ -54,7 +55,7 @@ export class DiskReserve {
       let size = statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
       const targetBytes = Math.min(target(size), fileSizeLimit());
       if (size >= targetBytes) return null;
-      using file = Deno.openSync(this.#path, { append: true, create: true });
+      using file = Deno.openSync(this.#path, { append: true, create: true, mode: OWNER_ONLY });
       while (size < targetBytes) {
         // Zeros would take no space on a file system that compresses.
         const chunk = crypto.getRandomValues(new Uint8Array(CHUNK_BYTES));

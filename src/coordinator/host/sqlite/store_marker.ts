@@ -8,6 +8,7 @@
 
 import { realpathSync } from "node:fs";
 import { crc32 } from "node:zlib";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { describeFileError } from "../../../os/files.ts";
 import {
   markerOf,
@@ -107,7 +108,7 @@ export class MarkerWriter {
     const json = JSON.stringify({ format: MARKER_FORMAT, ...marker });
     const bytes = new TextEncoder().encode(`${json}\n${crc32(json)}\n`.padEnd(MARKER_BYTES));
     try {
-      using file = Deno.openSync(this.#path, { write: true, create: true });
+      using file = Deno.openSync(this.#path, { write: true, create: true, mode: OWNER_ONLY });
       for (let offset = 0; offset < bytes.length;) offset += file.writeSync(bytes.subarray(offset));
       if (file.statSync().size > bytes.length) file.truncateSync(bytes.length);
     } catch (error) {

@@ -9,6 +9,7 @@ import { quote } from "../../../cli/quote.ts";
 import { writeFully } from "../../../cli/terminal/write_fully.ts";
 import { RUN_METADATA_FILE } from "../../../multicast/host/log_directory.ts";
 import { commitRun, createDraft, isWrittenFile } from "../../../multicast/host/run_folder.ts";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { describeFileError, overwriteWithRollback, writeChunks } from "../../../os/files.ts";
 
 /** The files that the user requested. */
@@ -71,7 +72,8 @@ export class ReceivedFiles implements Disposable {
     try {
       const draftFolder = this.#draftFolders.get(order) ?? await createDraft(out, order);
       this.#draftFolders.set(order, draftFolder);
-      this.#logFile = await Deno.create(`${draftFolder}/${fileName}`);
+      const options = { write: true, create: true, truncate: true, mode: OWNER_ONLY };
+      this.#logFile = await Deno.open(`${draftFolder}/${fileName}`, options);
     } catch (error) {
       this.#abandonRun(error);
     }

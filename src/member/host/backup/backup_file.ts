@@ -75,7 +75,7 @@ export class BackupWriter implements Disposable {
     this.#path = path;
     try {
       requireReplaceable(path, mayReplace);
-      this.#partial = new PartialFile(path, 0o600);
+      this.#partial = new PartialFile(path);
     } catch (error) {
       throw new BackupFileError(path, error);
     }

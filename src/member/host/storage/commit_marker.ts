@@ -10,6 +10,7 @@
 
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 
 /** The count as a 64-bit float, then its checksum. */
 const COUNT_BYTES = 8;
@@ -35,7 +36,7 @@ export class CommitMarker {
   readonly #view = new DataView(this.#bytes.buffer);
 
   constructor(path: string) {
-    this.#file = Deno.openSync(path, { write: true, create: true });
+    this.#file = Deno.openSync(path, { write: true, create: true, mode: OWNER_ONLY });
   }
 
   write(count: number, seed = 0): void {

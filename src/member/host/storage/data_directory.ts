@@ -1,10 +1,10 @@
 /** The directory of `mpcomm member --data`. Its format is in docs/reference/stored-data.md. */
 
-import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { crc32 } from "node:zlib";
 import { syncFolderSync } from "../../../os/durable_file.ts";
 import type { FileLock } from "../../../os/file_lock.ts";
+import { makeFolders } from "../../../os/new_paths.ts";
 import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
 import type {
   DurableStore,
@@ -51,7 +51,7 @@ export class DataDirectory implements DurableStore {
    */
   static open(name: string): DataDirectory {
     try {
-      createFolder(resolve(name));
+      makeFolders(resolve(name));
     } catch (error) {
       throw toStorageError(name, error);
     }
@@ -274,12 +274,4 @@ export class DataDirectory implements DurableStore {
       this.#identify(`${DATABASE_FILE}-wal`) === this.#walIdentity;
     if (!isInPlace) throw new Damage("its files were deleted, moved or replaced while in use");
   }
-}
-
-/** Creates a folder and its parents, and syncs each new entry. */
-function createFolder(path: string): void {
-  if (existsSync(path)) return;
-  createFolder(dirname(path));
-  Deno.mkdirSync(path, { recursive: true, mode: 0o700 });
-  syncFolderSync(dirname(path));
 }

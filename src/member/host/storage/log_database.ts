@@ -12,6 +12,7 @@ import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
 import { assert } from "../../../base/assert.ts";
 import { sumBy } from "../../../base/sum.ts";
+import { createDatabaseFile } from "../../../os/file_modes.ts";
 import { syncFileSync } from "../../../os/file_sync.ts";
 import {
   checkpoint,
@@ -130,6 +131,7 @@ export class LogDatabase {
   constructor(path: string, mode: OpenMode) {
     this.#path = path;
     const isReadOnly = mode !== "write";
+    if (!isReadOnly) createDatabaseFile(path);
     const uri = pathToFileURL(path).href + URI_PARAMETERS[mode];
     const database = this.#database = new DatabaseSync(uri, { readOnly: isReadOnly });
     try {

@@ -13,7 +13,9 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { renameFile, syncOptions } from "../../../os/durable_file.ts";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { syncFile, syncFileSync } from "../../../os/file_sync.ts";
+import { writeChunks } from "../../../os/files.ts";
 import { readAt } from "../../../os/sqlite_wal.ts";
 import { writeBackGradually } from "../../../os/write_back.ts";
 import type { SnapshotFile, SnapshotInfo } from "../../protocol/durable/store.ts";
@@ -146,10 +148,12 @@ export class SnapshotFiles {
   /** See `DataDirectory.prepareSnapshot`. */
   async prepare(format: SnapshotFile["format"], content: Uint8Array | null): Promise<SnapshotFile> {
     const path = this.#path(NEW_SNAPSHOT);
-    if (content !== null) await Deno.writeFile(path, content);
+    if (content !== null) await writeChunks(path, [content], OWNER_ONLY);
     else if (!(await Deno.lstat(path).catch(() => null))?.isFile) {
       throw new BadSnapshotError(`the program hasn't written a regular file to ${path}`);
     }
+    // A program writes under its own umask. Not every file system has modes.
+    if (content === null) await Deno.chmod(path, OWNER_ONLY).catch(() => {});
     using file = await Deno.open(path, syncOptions());
     const checksums = new BlockChecksums();
     const buffer = new Uint8Array(CHUNK_BYTES);
@@ -169,7 +173,12 @@ export class SnapshotFiles {
     }
     this.#closeDownload();
     this.#deleteWhere((other) => DOWNLOAD_PATTERN.test(other) && other !== name);
-    const file = Deno.openSync(this.#path(name), { read: true, write: true, create: true });
+    const file = Deno.openSync(this.#path(name), {
+      read: true,
+      write: true,
+      create: true,
+      mode: OWNER_ONLY,
+    });
     const checksums = new BlockChecksums();
     this.#download = { snapshot, file, checksums, syncedBytes: 0 };
     // What a crash has left is checked with the rest, when the download is complete.

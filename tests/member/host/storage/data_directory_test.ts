@@ -220,7 +220,7 @@ testWith("POSIX files")("a directory in use is refused until it is closed", asyn
 ioTest("a file isn't taken for a directory", () => {
   using folder = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/file`, "mine");
-  assert.throws(() => DataDirectory.open(`${folder}/file`), /file: it isn't a directory/);
+  assert.throws(() => DataDirectory.open(`${folder}/file`), /file: not a folder/);
   assert.throws(() => DataDirectory.open(`${folder}/file/a`), /file\/a: not a folder/);
   assert.equal(Deno.readTextFileSync(`${folder}/file`), "mine");
 });

@@ -113,3 +113,15 @@ testWith("POSIX files")("a program's snapshot must be a regular file", async () 
   assert.equal((await directory.prepareSnapshot("file", null)).sizeBytes, 5);
   await directory.close();
 });
+
+testWith("POSIX files")("a snapshot is private, whoever writes it", async () => {
+  using folder = new TemporaryFolder();
+  const directory = createDirectory(String(folder));
+  const path = directory.newSnapshotPath();
+  await directory.prepareSnapshot("bytes", bytesOf(1, 10));
+  assert.equal(Deno.statSync(path).mode! & 0o777, 0o600);
+  Deno.writeTextFileSync(directory.newSnapshotPath(), "state", { mode: 0o644 });
+  await directory.prepareSnapshot("file", null);
+  assert.equal(Deno.statSync(path).mode! & 0o777, 0o600);
+  await directory.close();
+});
