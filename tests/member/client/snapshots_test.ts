@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { type GroupEvent, type GroupOptions, joinGroup } from "mpcomm";
+import { writeSnapshotFile } from "../../../src/member/client/snapshot_format.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -220,3 +221,9 @@ echo '{"event":"left"}'
     }
   },
 );
+
+testWith("POSIX files")("a program's snapshot file is private from the start", async () => {
+  using folder = new TemporaryFolder();
+  await writeSnapshotFile(`${folder}/snapshot`, "{}", null);
+  assert.equal(Deno.statSync(`${folder}/snapshot`).mode! & 0o777, 0o600);
+});
