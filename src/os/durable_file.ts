@@ -52,15 +52,12 @@ export function replaceDurably(
   const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
   const tempPath = join(folder, `.${basename(path)}${uniqueSuffix}.new`);
   const original = mode === undefined ? readPermissions(path) : null;
+  // Whoever opens the file before it has inherited the original's mode could keep reading it.
+  const tempMode = mode ?? (newFileMode & (original?.mode ?? newFileMode));
   // A crash may have left the file behind, with another mode or owner.
   if (isOnlyWriter) removeTempFile(tempPath);
   try {
-    writeDurably(
-      tempPath,
-      contents,
-      mode ?? (newFileMode & (original?.mode ?? newFileMode)),
-      original,
-    );
+    writeDurably(tempPath, contents, tempMode, original);
     rename(tempPath, path);
   } catch (error) {
     removeTempFile(tempPath);
@@ -144,7 +141,7 @@ function isUnsyncable(error: unknown): boolean {
   return UNSYNCABLE_ERRNOS.has(code);
 }
 
-/** Writes a file in place, and syncs it, but not its folder. It inherits from `original`. */
+/** Writes a file in place, and syncs it, but not its folder. It gets `original`'s permissions. */
 export function writeDurably(
   path: string,
   contents: string,
