@@ -4,13 +4,13 @@ import { fchmodSync, fstatSync } from "node:fs";
 import { dirname } from "node:path";
 import { formatSecret, parseSecret, stretchPassphrase } from "../codec/encryption/secret.ts";
 import { createDurably, replaceDurably } from "../os/durable_file.ts";
+import { OWNER_ONLY } from "../os/file_modes.ts";
 import { readTextFile } from "../os/files.ts";
 import { makeFolders } from "../os/new_paths.ts";
 import type { GroupCipher } from "./authenticator.ts";
 import { createGroupCipher } from "./encrypted_stream.ts";
 
 export const MAX_SECRET_FILE_BYTES = 4096;
-const OWNER_ONLY = 0o600;
 
 /**
  * Reads a secret file, which may be a pipe, and returns the secret as text.

@@ -145,13 +145,13 @@ cloudTest("a node that is a quorum by itself needs --listen behind NAT", async (
   await assertRefuses(startAda(1, durable, "machines"));
 });
 
-cloudTest("a lock's temporary node warns if it widens a loopback address", async (cloud) => {
+cloudTest("a lock's temporary node says so if it widens a loopback address", async (cloud) => {
   const { folder } = cloud;
   cloud.point("vm", "127.0.1.1");
   await Deno.writeTextFile(`${folder}/one`, "ada vm:7001\n");
   const line = `tokenring ada lock --machines ${folder}/one --state ${folder}/vote -- true`;
   const { code, stderr } = await start(cloud, 0, line).end();
-  assert.match(stderr, /anyone who can reach 0.0.0.0/);
+  assert.match(stderr, /as vm, .* 0.0.0.0:7001/);
   assert.equal(code, 0);
 });
 

@@ -76,8 +76,8 @@ export const blocks = [
   items(
     [
       "all commands",
-      "--listen binds exactly its address. In --advertise and in a machines file, a host on no " +
-      "interface, or a name for 127.0.1.1, means all addresses.",
+      "--listen, --metrics and --live-listen bind exactly their address, or fail. In --advertise " +
+      "and in a machines file, a host on no interface, or a name for 127.0.1.1, means all addresses.",
     ],
     [
       "manager",

@@ -6,6 +6,7 @@ import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { TerminalSanitizer } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { experimentArgs, withFormerNames } from "../../../compare/cli/format_experiment.ts";
+import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { commandLine } from "../../../os/shell_quote.ts";
 import { startProgram } from "../../../os/subprocess.ts";
 import { readTail } from "../../host/child_output.ts";
@@ -103,7 +104,7 @@ export class DeploymentRuns {
           logs.set(host, await deployed.readLogs());
         }).catch((error) => printFailures(error, this.#terminal));
         for (const [host, text] of logs) {
-          await Deno.writeTextFile(`${tempFolder}/hosts/${host}.log`, text);
+          await Deno.writeTextFile(`${tempFolder}/hosts/${host}.log`, text, { mode: OWNER_ONLY });
         }
       });
       this.#terminal.notice(`results: ${folder}`);
