@@ -6,6 +6,7 @@ import { freePort } from "../free_ports.ts";
 import { ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
+import { RunningProcess } from "./processes.ts";
 import { startHere } from "./run_here.ts";
 
 const AT_MANAGER = "--manager ADDRESS";
@@ -20,9 +21,9 @@ const PAIRS = [
   [MANAGER, `compare ${AT_MANAGER} --messages 1`, true],
   [MANAGER, `manager list ${AT_MANAGER}`, true],
   [MANAGER, `chat ben ${AT_MANAGER}`, true],
-  [MANAGER, `member --group g --socket FOLDER/b ${AT_MANAGER}`, true],
+  [MANAGER, `member --group g ${AT_MANAGER}`, true],
   [MANAGER, `member status --group g ${AT_MANAGER}`, true],
-  [COORDINATOR, `participant --id b --log FOLDER/log ${AT_COORDINATOR} --exec join`, true],
+  [COORDINATOR, `participant --id b --log FOLDER/log ${AT_COORDINATOR} --exec join;quit`, true],
   [COORDINATOR, `coordinator status ${AT_COORDINATOR}`, true],
   [`chat ada ${LISTED}`, `chat ben ${LISTED}`, false],
   [`chat ada ${LISTED}`, `member status ${LISTED}`, true],
@@ -41,25 +42,29 @@ const MISMATCHES = [
 
 for (const [group, newcomer, exits] of PAIRS) {
   for (const [mismatch, groupEnv, newcomerEnv, problem] of MISMATCHES) {
-    testWith("Unix sockets")(`${newcomer} explains ${mismatch}`, async () => {
+    testWith("a Unix-only command")(`${newcomer} explains ${mismatch}`, async () => {
       using folder = new TemporaryFolder();
       const address = `127.0.0.1:${freePort()}`;
       const machines = `ada ${address}\nben 127.0.0.1:${freePort()}\n`;
       Deno.writeTextFileSync(`${folder}/machines.txt`, machines);
-      const start = (command: string, user: string, env: object) =>
-        startHere(
-          command.replace(/^\S+( status| list| remove)?/, "$& --json").split(" ").map((word) =>
-            word.replace("ADDRESS", address).replace("FOLDER", `${folder}`)
-          ),
-          { XDG_CONFIG_HOME: `${folder}/${user}`, XDG_STATE_HOME: `${folder}/${user}`, ...env },
+      const start = (command: string, user: string, env: object) => {
+        const args = command.split(" ").map((word) =>
+          word.replace("ADDRESS", address).replace("FOLDER", `${folder}`)
         );
-      await using first = start(group, "ada", groupEnv);
+        const home = `${folder}/${user}`;
+        const userEnv = { XDG_CONFIG_HOME: home, XDG_STATE_HOME: home, ...env };
+        // These use the real stdin and stdout.
+        return /^member --| -- /.test(command)
+          ? RunningProcess.start(args, { env: userEnv })
+          : startHere(args, userEnv);
+      };
+      await using first = start(`${group} --json`, "ada", groupEnv);
       await first.event("listening");
       await using second = start(newcomer, "ben", newcomerEnv);
       const warning = await second.complaint(new RegExp(`${problem.source}.*\n`));
       assert.match(warning, /run 'mpcomm secret show'.*paste .*mpcomm secret set/);
       if (exits) assert.equal((await second.end()).code, 1);
-      assert.doesNotMatch(second.stdout, /"event":"(view|token|locked|registered)"/);
+      assert.doesNotMatch(second.stdout, /"view"|You are in|Token \d/);
     });
   }
 }

@@ -11,6 +11,8 @@ import { Waiter } from "../../waiter.ts";
 /** So many of the last datagrams are kept. */
 const KEPT = 500;
 
+type Datagram = readonly [bytes: Uint8Array, from: Deno.Addr];
+
 /** A UDP port that hands everything on to another one. */
 export class DatagramTap implements AsyncDisposable {
   readonly #socket: Deno.DatagramConn;
@@ -18,7 +20,10 @@ export class DatagramTap implements AsyncDisposable {
   readonly #kept: Uint8Array[] = [];
   #target: Deno.NetAddr | null = null;
   /** What waits for {@linkcode release}; null while nothing is held. */
-  #held: Uint8Array[] | null = null;
+  #held: Datagram[] | null = null;
+  /** As in a router, each sender has its own port, from which replies find their way back. */
+  readonly #ports = new Map<string, Deno.DatagramConn>();
+  readonly #returning: Promise<void>[] = [];
   readonly #changed = new Waiter(() => `There are ${this.count}`);
 
   /** How many datagrams came so far. */
@@ -59,7 +64,7 @@ export class DatagramTap implements AsyncDisposable {
   async release(): Promise<void> {
     const held = this.#held ?? [];
     this.#held = null;
-    for (const bytes of held) await this.#handOn(bytes);
+    for (const datagram of held) await this.#handOn(datagram);
   }
 
   /** Resolves when so many more datagrams have come. */
@@ -72,20 +77,36 @@ export class DatagramTap implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#socket.close();
     await this.#relaying;
+    for (const port of this.#ports.values()) port.close();
+    await Promise.all(this.#returning);
   }
 
-  async #handOn(bytes: Uint8Array): Promise<void> {
+  async #handOn([bytes, from]: Datagram): Promise<void> {
     // A send that fails is a datagram lost, as happens anywhere.
-    if (this.#target !== null) await this.#socket.send(bytes, this.#target).catch(() => {});
+    if (this.#target !== null) await this.#portOf(from).send(bytes, this.#target).catch(() => {});
+  }
+
+  #portOf(sender: Deno.Addr): Deno.DatagramConn {
+    const key = JSON.stringify(sender);
+    if (!this.#ports.has(key)) {
+      const port = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+      this.#ports.set(key, port);
+      this.#returning.push(this.#returnReplies(port, sender));
+    }
+    return this.#ports.get(key)!;
+  }
+
+  async #returnReplies(port: Deno.DatagramConn, sender: Deno.Addr): Promise<void> {
+    for await (const [bytes] of port) await this.#socket.send(bytes, sender).catch(() => {});
   }
 
   async #relay(): Promise<void> {
-    for await (const [bytes] of this.#socket) {
+    for await (const [bytes, from] of this.#socket) {
       this.count++;
       this.#kept.push(bytes);
       if (this.#kept.length > KEPT) this.#kept.shift();
-      if (this.#held !== null) this.#held.push(bytes);
-      else await this.#handOn(bytes);
+      if (this.#held !== null) this.#held.push([bytes, from]);
+      else await this.#handOn([bytes, from]);
       this.#changed.notify();
     }
   }

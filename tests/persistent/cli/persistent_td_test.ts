@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import {
   type LoggedMessage,
@@ -41,7 +42,7 @@ interface Absence {
 ioTest("td - 200 ms, td, td + 200 ms: to the millisecond, on the coordinator's clock", async () => {
   await using group = await PersistentGroup.start(TD_MS / 1000);
   const [watcher, c] = await group.startAll("watcher", "c");
-  const stream = new RequestStream(group.address);
+  const stream = new RequestStream(group.address, ownSecret());
   await using _ = { [Symbol.asyncDispose]: () => stream.close() };
   const sender = new Sender(stream);
   const first = await sender.send("first");
