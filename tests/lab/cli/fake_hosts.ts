@@ -140,9 +140,11 @@ export class FakeHosts implements AsyncDisposable {
  */
 function executable(): string {
   const words = mpcommWords().map((word) => `'${word}'`).join(" ");
-  return `#!/bin/sh\n[ "$*" != --version ] || { echo "mpcomm 0.0.0"; exit; }\nHOME='${
-    Deno.env.get("HOME")
-  }' exec ${words} "$@"\n`;
+  return `#!/bin/sh
+[ "$*" != --version ] || { echo "mpcomm 0.0.0"; exit; }
+export XDG_CONFIG_HOME="\${XDG_CONFIG_HOME:-$HOME/.config}"
+HOME='${Deno.env.get("HOME")}' exec ${words} "$@"
+`;
 }
 
 async function pathsBelow(folder: string): Promise<string[]> {

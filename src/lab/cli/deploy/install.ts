@@ -28,9 +28,6 @@ const TD_SECONDS = 60;
 const LOCAL_SECRET_ERROR =
   "it has this machine's home folder, and your own secret isn't the group's: move " +
   "~/.config/mpcomm/secret aside, and run install again";
-const NO_SHELL_REPLY_WARNING =
-  "its login shell didn't say whether it sets XDG_CONFIG_HOME: if it does, copy " +
-  "~/.config/mpcomm/secret to $XDG_CONFIG_HOME/mpcomm there";
 
 /** A command for the user to run. */
 interface Step {
@@ -66,14 +63,10 @@ export async function install(
   );
   await forEachRemainingHost(hosts, failures, async (host) => {
     const { ssh } = labHosts.getReadyHost(host);
-    const claimed = claimedFolders.get(host)!;
-    if (claimed.isLocal && claimed.ownSecrets.some((own) => own !== secret)) {
-      throw new Error(LOCAL_SECRET_ERROR);
-    }
-    const warn = (text: string) => terminal.warn(`${host.host}: ${text}`);
-    if (!claimed.hasShellReplied) warn(NO_SHELL_REPLY_WARNING);
-    const saved = await updateFiles(ssh, claimed, secret, generateFiles(inventory, host));
-    for (const copy of saved) warn(`your version is saved as ${copy}`);
+    const { isLocal, ownSecret = secret } = claimedFolders.get(host)!;
+    if (isLocal && ownSecret !== secret) throw new Error(LOCAL_SECRET_ERROR);
+    const saved = await updateFiles(ssh, secret, generateFiles(inventory, host));
+    for (const copy of saved) terminal.warn(`${host.host}: your version is saved as ${copy}`);
     const folder = `${ssh.home}/${ASSIGNMENT_FOLDER}`;
     terminal.event({ event: "installed", host: host.host, folder, saved });
     terminal.print(`${host.host}: ${folder} is ready`);
@@ -99,10 +92,10 @@ function chooseSecret(folders: readonly ClaimedFolder[], hostCount: number): str
   const installed = folders.flatMap(({ installedSecret }) => installedSecret ?? []);
   const countInstalled = (secret: string) => installed.filter((other) => other === secret).length;
   const isShared = (secret: string) =>
-    folders.filter(({ ownSecrets }) => ownSecrets.includes(secret)).length > hostCount / 2;
+    folders.filter(({ ownSecret }) => ownSecret === secret).length > hostCount / 2;
   return installed.toSorted((a, b) => countInstalled(b) - countInstalled(a))[0] ??
-    folders.find(({ isLocal }) => isLocal)?.ownSecrets[0] ??
-    folders.flatMap(({ ownSecrets }) => ownSecrets).find(isShared) ??
+    folders.find(({ isLocal }) => isLocal)?.ownSecret ??
+    folders.flatMap(({ ownSecret }) => ownSecret ?? []).find(isShared) ??
     newSecret(null);
 }
 

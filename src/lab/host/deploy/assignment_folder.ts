@@ -17,12 +17,8 @@ export const ASSIGNMENT_FOLDER = "mpcomm-assignments";
 
 /** What {@linkcode claimFolder} has found on a host. */
 export interface ClaimedFolder {
-  /** The user's config folders: that of a terminal's shell, and that of scripts if it differs. */
-  readonly configHomes: readonly string[];
-  /** Whether the login shell has said which config folder a terminal uses. */
-  readonly hasShellReplied: boolean;
-  /** The user's own secrets in these folders. */
-  readonly ownSecrets: readonly string[];
+  /** The user's own secret there. */
+  readonly ownSecret: string | undefined;
   /** The secret of an earlier installation, if the host still has it. */
   readonly installedSecret: string | undefined;
   /** Whether the host's home folder is also this machine's. */
@@ -34,22 +30,8 @@ umask 077
 cd ~/${ASSIGNMENT_FOLDER}
 mkdir -p .generated`;
 
-/**
- * Prints the config folder of scripts, and then that of an interactive login shell, which reads more
- * startup files. Those files may print anything, or block, so the shell replies in a file and gets
- * ten seconds.
- */
-const CONFIG_HOMES_SCRIPT = `printf '%s\\n' "\${XDG_CONFIG_HOME:-$HOME/.config}"
-reply=${ASSIGNMENT_FOLDER}/.generated/reply.$$
-"\${SHELL:-sh}" -l -i -c "printenv XDG_CONFIG_HOME >~/$reply" </dev/null >/dev/null 2>&1 &
-polls=0
-while kill -0 $! 2>/dev/null; do
-  [ $((polls += 1)) -le 100 ] || { kill -s KILL $! || :; break; }
-  sleep 0.1 2>/dev/null || sleep 1
-done
-[ -e ~/"$reply" ] || exit 0
-grep . ~/"$reply" || printf '%s\\n' "$HOME/.config"
-rm ~/"$reply"`;
+/** A shell word for the file of the user's own secret. */
+const OWN_SECRET_PATH = '"${XDG_CONFIG_HOME:-$HOME/.config}/mpcomm/secret"';
 
 /**
  * `update FILE TEXT` replaces a file atomically, or removes it if the text is empty. It reports a
@@ -76,20 +58,12 @@ export async function claimFolder(ssh: SshHost): Promise<ClaimedFolder> {
   await readOutput(ssh, `echo ${shellQuote(ssh.name)} >.generated/host`);
   const localFolder = `${Deno.env.get("HOME")}/${ASSIGNMENT_FOLDER}`;
   const localMark = await Deno.readTextFile(`${localFolder}/.generated/host`).catch(() => null);
-  const replies = (await readOutput(ssh, CONFIG_HOMES_SCRIPT)).trimEnd().split("\n");
-  const configHomes = [...new Set(replies)];
-  const ownSecrets: string[] = [];
-  for (const configHome of configHomes) {
-    const secret = await readSecret(ssh, `${configHome}/mpcomm/secret`);
-    if (secret !== undefined) ownSecrets.push(secret);
-  }
+  const ownSecret = await readSecret(ssh, OWN_SECRET_PATH);
   const installedDigest = (await readFile(ssh, ".generated/secret-digest")).trim();
+  const isInstalled = ownSecret !== undefined && digest(ownSecret) === installedDigest;
   return {
-    configHomes,
-    hasShellReplied: replies.length > 1,
-    ownSecrets,
-    installedSecret: await readSecret(ssh, "group.key") ??
-      ownSecrets.find((secret) => digest(secret) === installedDigest),
+    ownSecret,
+    installedSecret: await readSecret(ssh, "group.key") ?? (isInstalled ? ownSecret : undefined),
     isLocal: localMark === `${ssh.name}\n`,
   };
 }
@@ -103,13 +77,9 @@ export async function claimFolder(ssh: SshHost): Promise<ClaimedFolder> {
  */
 export async function updateFiles(
   ssh: SshHost,
-  { configHomes }: ClaimedFolder,
   secret: string,
   files: Readonly<Record<string, readonly string[]>>,
 ): Promise<string[]> {
-  const secretUpdates = configHomes.map((configHome) =>
-    `XDG_CONFIG_HOME=${shellQuote(configHome)} bin/mpcomm secret set --json <<END\n${secret}\nEND`
-  );
   const updates = Object.entries(files).map(([name, lines]) =>
     commandLine(["update", name, lines.join("\n")])
   );
@@ -121,7 +91,9 @@ if [ "$owner" != ${shellQuote(ssh.name)} ]; then
   echo "it is the same machine as $owner, or shares its home folder" >&2
   exit 1
 fi
-${secretUpdates.join("\n")}
+bin/mpcomm secret set --json <<END
+${secret}
+END
 echo ${digest(secret)} >.generated/secret-digest
 ${UPDATE_FUNCTION}
 ${updates.join("\n")}
@@ -141,9 +113,9 @@ async function readSecret(ssh: SshHost, path: string): Promise<string | undefine
   return typeof secret === "string" ? undefined : formatSecret(secret);
 }
 
-/** Returns an empty string if the file doesn't exist. */
+/** Returns an empty string if the file doesn't exist. `path` is a shell word. */
 async function readFile(ssh: SshHost, path: string): Promise<string> {
-  return await readOutput(ssh, `[ ! -e ${shellQuote(path)} ] || cat ${shellQuote(path)}`);
+  return await readOutput(ssh, `[ ! -e ${path} ] || cat ${path}`);
 }
 
 async function readOutput(ssh: SshHost, commands: string): Promise<string> {

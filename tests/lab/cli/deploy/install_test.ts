@@ -194,21 +194,11 @@ ioTest("a folder of format 1 keeps its secret and files, and loses its wrapper",
   assert.equal(site.secret("a"), secret);
 });
 
-ioTest("install finds the config folder that only a login shell sets", async () => {
+ioTest("install stores the secret in a host's XDG_CONFIG_HOME", async () => {
   await using site = await createSite();
-  write(`${site.hosts.home("a")}/.profile`, "echo Hello; export XDG_CONFIG_HOME=~/'my settings'");
-  write(`${site.hosts.home("b")}/.profile`, "exec /bin/sleep 600");
-  await site.atLogin("c", "export XDG_CONFIG_HOME=~/etc");
-  const { stderr } = await site.install(0);
-  assert.match(
-    stderr,
-    /^[^\n]* b: its login shell didn't say whether it sets XDG_CONFIG_HOME.*\n$/,
-  );
-  const secret = site.secret("b");
-  assert.equal(site.secret("a"), secret);
-  assert.equal(site.secret("a", "my settings/mpcomm/secret"), secret);
-  assert.equal(site.secret("c", "etc/mpcomm/secret"), secret);
-  assert.deepEqual(await site.hosts.tag.processes(), []);
+  await site.atLogin("c", "export XDG_CONFIG_HOME=~/'my settings'");
+  await site.install(0);
+  assert.equal(site.secret("c", "my settings/mpcomm/secret"), site.secret("a"));
 });
 
 ioTest("install fails on a host whose commands would ignore the secret", async () => {
