@@ -1,6 +1,5 @@
 /** Reads and creates the secret file of a closed group. */
 
-import { fchmodSync, fstatSync } from "node:fs";
 import { dirname } from "node:path";
 import { formatSecret, parseSecret, stretchPassphrase } from "../codec/encryption/secret.ts";
 import { createDurably, replaceDurably } from "../os/durable_file.ts";
@@ -73,6 +72,8 @@ export function newSecret(passphrase: string | null): string {
 
 /** If stdout is a file, makes it readable by its owner only, whatever mode the shell gave it. */
 export function makeStdoutPrivate(): void {
+  // An import would slow down the start of every command that reads a secret.
+  const { fchmodSync, fstatSync } = process.getBuiltinModule("node:fs");
   try {
     if (fstatSync(1).isFile()) fchmodSync(1, OWNER_ONLY);
   } catch {

@@ -1,6 +1,5 @@
 /** Finds the files and ports that processes have open, and their activity, mostly in Linux's /proc. */
 
-import { readdirSync } from "node:fs";
 import { libc } from "./libc.ts";
 
 const TCP_LISTEN = "0A";
@@ -8,7 +7,7 @@ const F_GETFD = 1;
 
 /** Returns this process's descriptors that a child inherits, besides the standard streams. */
 export function listInheritableDescriptors(): number[] {
-  const descriptors = tryToRead(() => readdirSync("/dev/fd"))?.map(Number) ?? [];
+  const descriptors = listFolder("/dev/fd").map(Number);
   return descriptors.filter((fd) => fd > 2 && libc("fcntl")(fd, F_GETFD) === 0);
 }
 
@@ -45,8 +44,7 @@ export function countPackets(pid: number | "thread-self"): Map<string, number> |
 
 /** Whether one of a process's threads is running, or is waiting for a processor or a disk. */
 export function isRunnable(pid: number): boolean {
-  const threads = tryToRead(() => readdirSync(`/proc/${pid}/task`)) ?? [];
-  return threads.some((thread) => {
+  return listFolder(`/proc/${pid}/task`).some((thread) => {
     const stat = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/task/${thread}/stat`)) ?? "";
     return /\) [RD] [^)]*$/.test(stat);
   });
@@ -59,7 +57,7 @@ export function isFileOpen(path: string): boolean {
 
 /** Returns this user's processes that have a file open. The path must have no symbolic links. */
 export function findFileHolders(path: string): number[] {
-  const pids = tryToRead(() => readdirSync("/proc"))?.map(Number).filter((pid) => pid > 0) ?? [];
+  const pids = listFolder("/proc").map(Number).filter((pid) => pid > 0);
   return pids.filter((pid) => listOpenFiles(pid).includes(path));
 }
 
@@ -74,8 +72,13 @@ export function findPortHolders(port: number): number[] {
 }
 
 function listOpenFiles(pid: number): string[] {
-  const fds = tryToRead(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  const fds = listFolder(`/proc/${pid}/fd`);
   return fds.flatMap((fd) => tryToRead(() => Deno.readLinkSync(`/proc/${pid}/fd/${fd}`)) ?? []);
+}
+
+/** Not with `node:fs`: most commands import this module, and loading that would slow their start. */
+function listFolder(path: string): string[] {
+  return tryToRead(() => Array.from(Deno.readDirSync(path), ({ name }) => name)) ?? [];
 }
 
 /** Returns null if `read` fails, as it does for a file that has vanished or is another user's. */
