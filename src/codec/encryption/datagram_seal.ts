@@ -79,8 +79,9 @@ const MAX_TABLE_ENTRIES = 4096;
 const MAX_UNVERIFIED_ENTRIES = 512;
 
 /**
- * The size of the token bucket that rate-limits unknown sessions. Each unknown session costs a key
- * derivation, and an attacker can make up many.
+ * The size of the token bucket that rate-limits unverified sessions. An attacker can make up many,
+ * each of which costs a key derivation, or replay their `ask`s, each of which costs an `answer` and
+ * an entry in the table of challenges.
  */
 const MAX_TOKENS = 500;
 const TOKENS_PER_MS = 5;
@@ -120,6 +121,8 @@ interface PeerSession {
   window: ReplayWindow | null;
   /** The sequence number of the peer's last `ask`; detects replays while there is no window. */
   lastAskSeq: number;
+  /** When a datagram of this session was last accepted. */
+  heardAt: Millis;
 }
 
 /** An `ask`, `answer` or `confirm`. */
@@ -207,7 +210,9 @@ export class DatagramCipher<Address> {
     const isOwn = matchesAt(datagram, SENDER_OFFSET, this.#options.session);
     if (isOwn && this.#defences.rejectsReflections) return "returned";
     const knownSession = this.#findSender(datagram);
-    if (knownSession === undefined && !this.#takeToken(now)) return "flood";
+    const needsToken = knownSession === undefined ||
+      knownSession.window === null && kind === DatagramKind.ask;
+    if (needsToken && !this.#takeToken(now)) return "flood";
     const sender = knownSession ??
       newPeerSession(this.#options.secret, datagram.slice(SENDER_OFFSET, SEQ_OFFSET));
     const seq = readSeq(datagram, SEQ_OFFSET);
@@ -234,7 +239,9 @@ export class DatagramCipher<Address> {
       if (this.#takeToken(now)) this.#startHandshake(this.#getSource(from), now);
       return "unmet";
     }
-    return sender.window.accept(seq) ? plaintext : "repeated";
+    if (!sender.window.accept(seq)) return "repeated";
+    sender.heardAt = now;
+    return plaintext;
   }
 
   /** Returns the session that a datagram names as its sender, if that session is known. */
@@ -263,6 +270,7 @@ export class DatagramCipher<Address> {
   ): boolean {
     const isFresh = sender.window?.accept(seq) ?? seq > sender.lastAskSeq;
     if (!isFresh) return false;
+    sender.heardAt = now;
     const echo = new Uint8Array(SEQ_BYTES);
     writeSeq(echo, 0, seq);
     if (kind === DatagramKind.ask) {
@@ -279,7 +287,8 @@ export class DatagramCipher<Address> {
       sender.window = new ReplayWindow(seq);
       const sessionHex = sender.session.toHex();
       this.#unverifiedSessions.delete(sessionHex);
-      putBounded(this.#verifiedSessions, sessionHex, sender);
+      if (this.#verifiedSessions.size === MAX_TABLE_ENTRIES) this.#evictIdlestSession();
+      this.#verifiedSessions.set(sessionHex, sender);
       this.#lastSender = sender; // The previous one may just have been evicted.
     }
     const { send } = this.#options;
@@ -295,6 +304,16 @@ export class DatagramCipher<Address> {
       }
     }
     return true;
+  }
+
+  /**
+   * Evicts the verified session that has been silent for longest. If a session were evicted within
+   * `CHALLENGE_TIMEOUT_MS` of its last datagram, a reply that an attacker has held back could verify
+   * it again with an empty replay window.
+   */
+  #evictIdlestSession(): void {
+    const idlest = this.#verifiedSessions.values().reduce((a, b) => b.heardAt < a.heardAt ? b : a);
+    this.#verifiedSessions.delete(idlest.session.toHex());
   }
 
   /**
@@ -365,7 +384,7 @@ function newDestination<Address>(address: Address): Destination<Address> {
 }
 
 function newPeerSession(secret: Uint8Array, session: Uint8Array): PeerSession {
-  return { session, key: deriveKey(secret, session), window: null, lastAskSeq: 0 };
+  return { session, key: deriveKey(secret, session), window: null, lastAskSeq: 0, heardAt: 0 };
 }
 
 /** Adds an entry, and evicts the oldest if the map is full. */

@@ -14,7 +14,8 @@ class Wire {
   open(name: string, secret = SECRET) {
     const send = (datagram: Uint8Array, to: string) =>
       this.under.push({ datagram, from: name, to });
-    const session = new Uint8Array(12).fill(++this.#sessions);
+    const session = new Uint8Array(12).fill(1);
+    new DataView(session.buffer).setUint32(8, ++this.#sessions);
     const seal = new DatagramCipher<string>({ secret, session, addressKey: (to) => to, send });
     this.sockets.set(name, seal);
     return {
@@ -215,4 +216,50 @@ Deno.test("an answer that was held back for long doesn't count", () => {
   wire.bring(wire.under.shift()!);
   const answer = wire.under.shift()!;
   assert.equal(wire.bring(answer, 60_000), "repeated");
+});
+
+/** Lets sockets with new sessions complete a handshake with `to`, slowly enough for its rate limit. */
+function visit(wire: Wire, to: string, count: number, startAt: number): void {
+  for (let i = 0; i < count; i++) {
+    wire.open("visitor").send(bytes("hello"), to, startAt + i);
+    wire.settle(startAt + i);
+  }
+}
+
+Deno.test("a full table of sessions doesn't let an attacker replay a member's datagram", () => {
+  const wire = new Wire();
+  const [a, b] = [wire.open("a"), wire.open("b")];
+  a.send(bytes("hello"), "b", 0);
+  wire.settle();
+  visit(wire, "b", 4095, 0);
+
+  // The attacker passes a challenge for another address to a, and holds the answer back.
+  b.send(bytes("anybody?"), "elsewhere", 5000);
+  wire.bring({ ...wire.under.shift()!, to: "a" }, 5000);
+  const answer = wire.under.shift()!;
+  a.send(bytes("vote"), "b", 5000);
+  const vote = wire.under.shift()!;
+  assert.equal(wire.bring(vote, 5000), "vote");
+
+  visit(wire, "b", 1, 5001);
+  wire.bring(answer, 5002);
+  assert.equal(wire.bring(vote, 5002), "repeated");
+});
+
+Deno.test("replayed asks are answered at a limited rate, and don't evict a member's challenge", () => {
+  const wire = new Wire();
+  const [a, gone] = [wire.open("a"), wire.open("gone"), wire.open("b")];
+  for (let i = 0; i < 5000; i++) gone.send(bytes("anybody?"), "nobody", 100 * i);
+  const recorded = wire.under.splice(0);
+
+  a.send(bytes("hello"), "b", 0);
+  wire.bring(wire.under.shift()!);
+  const answer = wire.under.shift()!;
+  for (const { datagram } of recorded) wire.bring({ datagram, from: "victim", to: "a" }, 10);
+  const reflected = wire.under.splice(0);
+
+  wire.bring(answer, 20);
+  wire.settle(20);
+  assert.deepEqual(wire.heard, ["b: hello"]);
+  assert.equal(reflected.length, 500);
 });
