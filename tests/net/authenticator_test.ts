@@ -3,13 +3,14 @@
 import assert from "node:assert/strict";
 import { listMembers, ManagerUnavailableError } from "../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../src/manager/host/manager_server.ts";
-import { Authenticator } from "../../src/net/authenticator.ts";
+import { Authenticator, type ByteStream } from "../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { createGroupCipher } from "../../src/net/encrypted_stream.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";
 import { ioTest } from "../permissions.ts";
+import { testWith } from "../requirements.ts";
 import { inTime, Waiter } from "../waiter.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
@@ -295,6 +296,64 @@ ioTest("sealed datagrams arrive in both directions", async () => {
   await sockets.until("b: hello");
   b.send(bytes("reply"), addressOf(a));
   await sockets.until("a: reply");
+});
+
+ioTest("a socket changes its key when the clock jumps, as after restoring a snapshot", async () => {
+  await using sockets = new Sockets();
+  const a = await sockets.open("a", newAuthenticator(7).authenticator);
+  const observer = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+  using _ = { [Symbol.dispose]: () => observer.close() };
+  const b = await sockets.open("b", newAuthenticator(7).authenticator);
+  const [realDate, realNow] = [Date.now, performance.now.bind(performance)];
+  const sendAt = (text: string, to: Deno.NetAddr, elapsedMs: number, jumpMs: number) => {
+    Date.now = () => realDate() + elapsedMs + jumpMs;
+    performance.now = () => realNow() + elapsedMs;
+    try {
+      a.send(bytes(text), to);
+    } finally {
+      Date.now = realDate;
+      Reflect.deleteProperty(performance, "now");
+    }
+  };
+  const sessionAt = async (elapsedMs: number, jumpMs: number) => {
+    sendAt("anybody?", observer.addr as Deno.NetAddr, elapsedMs, jumpMs);
+    const [ask] = await inTime(observer.receive(), "an ask");
+    return ask.subarray(2, 14).toHex();
+  };
+  a.send(bytes("before"), addressOf(b));
+  await sockets.until("b: before");
+
+  const original = await sessionAt(0, 0);
+  assert.equal(await sessionAt(60_000, 0), original, "after an idle minute");
+  assert.equal(await sessionAt(61_000, 2000), original, "after a small correction");
+  assert.notEqual(await sessionAt(62_000, 60_000), original);
+  a.send(bytes("after"), addressOf(b));
+  await sockets.until("b: after");
+});
+
+testWith("POSIX files")("clones of a process draw their sessions and keys from the kernel", () => {
+  /** Returns the first bytes that a clone would send, if its kernel's generator gave `entropy`. */
+  const startClone = (entropy: number) => {
+    const { openSync } = Deno;
+    const sent: string[] = [];
+    const record = (bytes: Uint8Array) => void sent.push(bytes.toHex());
+    const readSync = (bytes: Uint8Array) => bytes.fill(entropy).length;
+    Deno.openSync = () => ({ readSync, [Symbol.dispose]() {} }) as unknown as Deno.FsFile;
+    try {
+      const cipher = newAuthenticator(7).authenticator.cipher!;
+      const to = { transport: "udp", hostname: "127.0.0.1", port: 1 } as const;
+      cipher.createDatagramCipher(record).seal(bytes("hello"), to, 0);
+      const write = (bytes: Uint8Array) => new Promise<number>(() => record(bytes));
+      void cipher.connect({ write } as ByteStream, () => {});
+    } finally {
+      Deno.openSync = openSync;
+    }
+    return sent;
+  };
+  const [ask, greeting] = startClone(1);
+  assert.deepEqual(startClone(1), [ask, greeting]);
+  assert.notEqual(startClone(2)[0], ask);
+  assert.notEqual(startClone(2)[1], greeting);
 });
 
 ioTest("sockets with mismatched secrets warn once, on both sides", async () => {

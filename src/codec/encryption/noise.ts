@@ -20,7 +20,6 @@ import {
   createPrivateKey,
   createPublicKey,
   diffieHellman,
-  generateKeyPairSync,
   hkdfSync,
   type KeyObject,
 } from "node:crypto";
@@ -174,14 +173,11 @@ interface KeyPair {
 /** The PKCS #8 prefix of an X25519 private key (RFC 8410). */
 const PKCS8_PREFIX = Uint8Array.fromHex("302e020100300506032b656e04220420");
 
-function createKeyPair(privateBytes?: Uint8Array): KeyPair {
-  const privateKey = privateBytes === undefined
-    ? generateKeyPairSync("x25519").privateKey
-    : createPrivateKey({
-      key: Buffer.from(concat(PKCS8_PREFIX, privateBytes)),
-      format: "der",
-      type: "pkcs8",
-    });
+function createKeyPair(
+  privateBytes: Uint8Array = crypto.getRandomValues(new Uint8Array(KEY_BYTES)),
+): KeyPair {
+  const key = Buffer.from(concat(PKCS8_PREFIX, privateBytes));
+  const privateKey = createPrivateKey({ key, format: "der", type: "pkcs8" });
   const { x } = createPublicKey(privateKey).export({ format: "jwk" });
   return { privateKey, publicBytes: Uint8Array.fromBase64(x!, { alphabet: "base64url" }) };
 }

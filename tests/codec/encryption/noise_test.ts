@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { createHash, hkdfSync } from "node:crypto";
 import { seal } from "../../../src/codec/encryption/aead.ts";
 import { Initiator, respond } from "../../../src/codec/encryption/noise.ts";
 import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "./noise_vectors.ts";
@@ -41,6 +43,27 @@ Deno.test("a peer with the wrong secret, or none, learns nothing and is rejected
   );
   assert.equal(respond(SECRET, new Uint8Array(0)), null);
   assert.equal(initiator.finish(new Uint8Array(48)), null);
+});
+
+Deno.test("an ephemeral key of low order is rejected, even from a holder of the secret", () => {
+  const hash = (...parts: Uint8Array[]) =>
+    createHash("sha256").update(Buffer.concat(parts)).digest();
+  const hkdf = (salt: Uint8Array, input: Uint8Array) => {
+    const bytes = new Uint8Array(hkdfSync("sha256", input, salt, "", 96));
+    return [0, 32, 64].map((offset) => bytes.subarray(offset, offset + 32));
+  };
+  const firstMessage = (point: Uint8Array) => {
+    const name = hash(Buffer.from("Noise_NNpsk0_25519_ChaChaPoly_SHA256"));
+    const [chainingKey, pskHash] = hkdf(name, SECRET);
+    const transcript = hash(hash(hash(name), pskHash), point);
+    return Buffer.concat([point, seal(hkdf(chainingKey, point)[1], 0, transcript, Buffer.of())]);
+  };
+  const point = (prefix: string) => fromHex(prefix.padEnd(64, "0"));
+  assert.notEqual(respond(SECRET, firstMessage(point("09"))), null, "the base point");
+  const ofOrder8 = "e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800";
+  for (const prefix of ["00", "01", ofOrder8]) {
+    assert.equal(respond(SECRET, firstMessage(point(prefix))), null, prefix);
+  }
 });
 
 Deno.test("any changed byte of the handshake is noticed", () => {
