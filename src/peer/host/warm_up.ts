@@ -59,6 +59,8 @@ export async function warmUp(
   signal: AbortSignal,
   maxDurationMs = MAX_DURATION_MS,
 ): Promise<boolean> {
+  // Otherwise all peers would load it at about the same message of a run, and delay that message.
+  if (options.cipher !== null) await (await import("../../codec/encryption/aead.ts")).useWasm();
   const endsAt = performance.now() + maxDurationMs;
   for (const load of LOADS) {
     if (signal.aborted || !await runGroup(load, options, endsAt, signal)) return false;
