@@ -140,11 +140,9 @@ export class FakeHosts implements AsyncDisposable {
  */
 function executable(): string {
   const words = mpcommWords().map((word) => `'${word}'`).join(" ");
-  return `#!/bin/sh
-[ "$*" != --version ] || { echo "mpcomm 0.0.0"; exit; }
-export XDG_CONFIG_HOME="\${XDG_CONFIG_HOME:-$HOME/.config}"
-HOME='${Deno.env.get("HOME")}' exec ${words} "$@"
-`;
+  return `#!/bin/sh\n[ "$*" != --version ] || { echo "mpcomm 0.0.0"; exit; }\nHOME='${
+    Deno.env.get("HOME")
+  }' exec ${words} "$@"\n`;
 }
 
 async function pathsBelow(folder: string): Promise<string[]> {

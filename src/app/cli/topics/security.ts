@@ -59,8 +59,8 @@ export const blocks = [
     ],
     [
       "observers",
-      "They see who sends how much to whom. A secret leaked later can decrypt recorded " +
-      "datagrams, but not recorded connections.",
+      "They see who sends how much to whom. A secret leaked later can decrypt the " +
+      "recorded datagrams of every group that used it, but not recorded connections.",
     ],
     [
       "the network",
@@ -69,7 +69,13 @@ export const blocks = [
     ],
     [
       "snapshots",
-      "Cloning a running virtual machine reuses keys: restart mpcomm in both copies.",
+      "Restoring or cloning a running virtual machine reuses keys, on open connections, and in " +
+      "datagrams until its clock is set: restart mpcomm in each copy.",
+    ],
+    [
+      "your other groups",
+      "An attacker on the network can connect the processes of two groups that have one secret. " +
+      "A group with its own --secret-file is separate.",
     ],
   ),
   heading("What listens, and where"),

@@ -21,7 +21,9 @@ const pretended = () =>
 open_pipe() { [ -p "$1" ] || mkfifo "$1"; exec 3<>"$1"; }
 case $1 in
   --version) echo "mpcomm 0.0.0 (pretended)" ;;
-  secret) HOME='${Deno.env.get("HOME")}' exec ${commandLine(mpcommWords())} "$@" ;;
+  secret)
+    export XDG_CONFIG_HOME="\${XDG_CONFIG_HOME:-$HOME/.config}"
+    HOME='${Deno.env.get("HOME")}' exec ${commandLine(mpcommWords())} "$@" ;;
   manager | peer)
     echo "$*" >&2
     open_pipe "$TMPDIR/$1"
