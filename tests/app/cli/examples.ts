@@ -141,11 +141,10 @@ async function runScript(name: string): Promise<Outcome> {
       env: {
         PATH: `${folder}:${TOOLS}`,
         TMPDIR: folder,
-        XDG_CONFIG_HOME: folder,
       },
     }).output();
     const left = [...Deno.readDirSync(folder)].map((entry) => entry.name).sort();
-    assert.deepEqual(left, ["group.key", "mpcomm"], "all else has to be taken away");
+    assert.deepEqual(left, ["mpcomm"], "all else has to be taken away");
     const decoder = new TextDecoder();
     return { code, stdout: decoder.decode(stdout), stderr: decoder.decode(stderr) };
   } finally {

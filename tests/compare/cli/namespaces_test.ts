@@ -12,9 +12,6 @@ const reason = await whyNoNamespaces();
 /** Says in the list of tests why some are skipped. */
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-const OPEN =
-  /warning: anyone who can reach \S+ can take part and read the messages: close the group/;
-
 ioTest(`manager, peers and comparison server on four machines find each other${skipped}`, {
   ignore: reason !== null,
 }, async () => {
@@ -35,19 +32,16 @@ ioTest(`manager, peers and comparison server on four machines find each other${s
   for (const run of runsOf(ending)) assertClean(run, 60);
   assert.equal(runsOf(ending).length, 2);
   assert.equal(ending.code, 0);
-  for (const server of [manager, p0, p1]) await server.complaint(OPEN);
 
   await using hidden = startPeer(third!, at, "p3", "127.0.0.1:0");
   await hidden.complaint(/warning: no other machine can reach 127\.0\.0\.1: omit --listen/);
   await hidden.stop();
 
-  // Beside the manager, its loopback address leads to it, but not the others back.
+  // A peer that reaches the manager over loopback listens for the others too.
   const beside = "127.0.0.1:5678";
   await using local = startPeer(first!, beside, "local");
-  await local.complaint(/others are on other machines.* with --manager 198\.18\.0\.1:5678/);
-  await using open = startPeer(first!, beside, "open", "0.0.0.0:7003");
-  await open.event("listening");
-  const mixed = await compare(first!, beside, "--names", "open,p1");
+  await local.event("listening");
+  const mixed = await compare(first!, beside, "--names", "local,p1");
   assertClean(runsOf(mixed)[0], 60);
   assert.equal(mixed.code, 0);
 
@@ -91,7 +85,7 @@ ioTest(`a closed group is there for other machines by default${skipped}`, {
   assertClean(runsOf(ending)[0], 60);
   assert.equal(ending.code, 0);
   const outsider = await runToEnd(["manager", "list", "--manager", there], machines.all[1]);
-  assert.match(outsider.stderr, /this group is closed: give its secret with --secret-file/);
+  assert.match(outsider.stderr, /198\.18\.0\.1 has another secret\..*'mpcomm secret show' there/);
   for (const { stderr } of [await p0.stop(), await p1.stop()]) assert.doesNotMatch(stderr, /warn/);
 });
 

@@ -5,6 +5,7 @@ import { formatAddress } from "../../../src/base/address.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { MAX_MEMBERS } from "../../../src/persistent/protocol/messages.ts";
+import { ownAuthenticator, ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { delivered, OutboundMember } from "../../persistent/host/outbound_member.ts";
@@ -55,14 +56,14 @@ ioTest("a full group of outbound members leaves room for requests", async () => 
   await using group = await PersistentGroup.startWithProcess();
   using connections = new DisposableStack();
   const connect = async (id: string) => {
-    const member = await new OutboundMember(id, group.address).register();
+    const member = await new OutboundMember(id, group.address, ownAuthenticator()).register();
     const link = connections.use(await member.connect());
     const heartbeat = setInterval(() => link.send({ type: "logged", seq: 0 }), 1000);
     connections.defer(() => clearInterval(heartbeat));
     return link;
   };
   const keepConnection = async () => {
-    const connection = connections.use(await connectTcp("coordinator", group.address));
+    const connection = connections.use(await connectTcp("coordinator", group.address, ownSecret()));
     void connection.send({ type: "msend", request: "r", id: "nobody", payload: new Uint8Array() });
     assert.notEqual(await connection.receive(), undefined);
   };

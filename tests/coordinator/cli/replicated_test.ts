@@ -117,7 +117,9 @@ withServer("the largest messages go through a follower, and outlive all", async 
 });
 
 withServer("a follower treats a client as the leader does", async (cluster) => {
-  await using group = await ReplicatedGroup.startOn(cluster, 2);
+  await using group = new ReplicatedGroup(cluster.words(crypto.randomUUID()), 2);
+  group.makeOpen();
+  for (const i of [0, 1]) await (await group.startCoordinator(i)).event("role");
   const address = group.addresses[1 - await group.leader()]!;
   // The client names no host, and half-closes after its request.
   using conn = await Deno.connect({ hostname: address.host, port: address.port });
@@ -128,7 +130,7 @@ withServer("a follower treats a client as the leader does", async (cluster) => {
   assert.equal((decodeValue(bytes.subarray(4)) as { type: string }).type, "ok");
   assert.deepEqual((await group.status()).members[0]!.address, { host: "127.0.0.1", port: 9 });
 
-  using connection = await connectTcp("coordinator", address, ownSecret());
+  using connection = await connectTcp("coordinator", address);
   await connection.send({ type: "msend", request: "m", id: "a" });
   assert.match((await connection.receive() as { reason: string }).reason, /Field payload/);
   assert.equal(await connection.receive(), undefined);

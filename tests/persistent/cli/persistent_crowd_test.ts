@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { testWith } from "../../requirements.ts";
 import { Receiver } from "../host/receiver.ts";
 import { PersistentGroup, runCommands } from "./persistent_group.ts";
@@ -39,7 +40,7 @@ testWith("POSIX signals")(
     const [a] = await group.startAll("a");
     const [slow] = await group.startProcesses("slow");
     slow!.kill("SIGSTOP");
-    const stream = new RequestStream(group.address);
+    const stream = new RequestStream(group.address, ownSecret());
     await using _ = { [Symbol.asyncDispose]: () => stream.close() };
     const payload = new Uint8Array(4000).fill("x".charCodeAt(0));
     const count = 1000;

@@ -13,6 +13,7 @@ import { Random } from "../../../src/base/random.ts";
 import { pause, waitAtMost } from "../../../src/os/pause.ts";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { PersistentGroup } from "./persistent_group.ts";
 
 const IDS = ["a", "b", "c"] as const;
@@ -129,7 +130,7 @@ export class Load implements AsyncDisposable {
 
   constructor(group: PersistentGroup, ids: readonly string[], random: Random) {
     this.#ids = ids;
-    this.#stream = new RequestStream(group.addresses, { timeoutMs: 120_000 });
+    this.#stream = new RequestStream(group.addresses, { timeoutMs: 120_000, ...ownSecret() });
     this.#random = new Random([random.below(1 << 30)]);
     this.#sending = Promise.all(Array.from({ length: WINDOW }, () => this.#send()));
     this.#sending.catch(() => {}); // The failure is reported to any caller that waits for more.

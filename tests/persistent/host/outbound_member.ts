@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
+import type { Authenticator } from "../../../src/net/authenticator.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
@@ -16,12 +17,16 @@ export class OutboundMember {
   readonly session: string = crypto.randomUUID();
   readonly address: Address = { host: `${crypto.randomUUID()}.outbound.invalid`, port: 1 };
 
-  constructor(readonly id: string, readonly coordinator: Address) {}
+  constructor(
+    readonly id: string,
+    readonly coordinator: Address,
+    readonly authenticator?: Authenticator,
+  ) {}
 
   /** Begins the session, by default at its outbound address. */
   async register(address = this.address, takeOver = false): Promise<this> {
     const { id, session: request } = this;
-    const reply = await new CoordinatorClient(this.coordinator)
+    const reply = await new CoordinatorClient(this.coordinator, this.authenticator)
       .send({ type: "register", request, id, address, takeOver }, { timeoutMs: 60_000 });
     assert.equal(reply.type, "ok", JSON.stringify(reply));
     return this;
@@ -29,7 +34,10 @@ export class OutboundMember {
 
   /** Opens a connection with `receive`. */
   async offer(fields: Record<string, unknown> = {}): Promise<TcpConnection> {
-    const connection = await connectTcp("coordinator", this.coordinator, { timeoutMs: 60_000 });
+    const connection = await connectTcp("coordinator", this.coordinator, {
+      timeoutMs: 60_000,
+      authenticator: this.authenticator,
+    });
     void connection.send({ type: "receive", id: this.id, session: this.session, ...fields });
     return connection;
   }
