@@ -178,7 +178,7 @@ export class Reader implements AsyncDisposable {
 
   /** Looks at a page until it is complete. */
   async #look(url: string): Promise<void> {
-    const script = `for await (const _ of (await fetch("${new URL("/events", url)}")).body);`;
+    const script = `for await (const _ of (await fetch("${new URL("events", url)}")).body);`;
     await using session = new ShellSession(`deno eval ${quoteForShell(script)}`, this.#place);
     assert.equal((await session.end()).code, 0, session.stdout);
   }

@@ -29,13 +29,13 @@ export class DatagramTap implements AsyncDisposable {
   /** How many datagrams came so far. */
   count = 0;
 
-  /** Opens a tap on any port of this machine. */
-  static open(): DatagramTap {
-    return new DatagramTap();
+  /** Opens a tap on this machine, by default on any port. */
+  static open(port = 0): DatagramTap {
+    return new DatagramTap(port);
   }
 
-  private constructor() {
-    this.#socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+  private constructor(port: number) {
+    this.#socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });
     this.#relaying = this.#relay();
   }
 

@@ -26,7 +26,7 @@ ioTest("a comparison without viewers runs normally", async () => {
   await using group = await Group.start(...plain(2));
   const { code, events, stderr } = await group.compare(...RUNS, "--live-wait", "1ms");
   assert.deepEqual(events.map(({ event }) => event), ["live", "run", "run"]);
-  assert.match(String(events[0]!["url"]), /^http:\/\/127\.0\.0\.1:\d+\/$/);
+  assert.match(String(events[0]!["url"]), /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{22}\/$/);
   assert.match(stderr, /The page hasn't been opened: starting anyway/);
   for (const run of runsOf({ events })) assertClean(run, 20);
   assert.equal(code, 0);
@@ -169,7 +169,7 @@ testWith("a pseudo-terminal")(
     const url = /http:\S+/.exec(await lab.output(/Watch at http:\S+\//))![0];
     await lab.output(/or you press Enter/);
     await lab.type("\r");
-    await lab.output(/The report stays available at \S+ until Ctrl-C/);
+    await lab.output(/The report stays available at\s+\S+\s+until\s+Ctrl-C/);
     const page = await (await fetch(url)).text();
     assert.match(page, /<script type="application\/json" id="report">/);
     assert.doesNotMatch(page, /connect-src/);

@@ -185,7 +185,6 @@ async function startStrangePeer(manager: string, more: object): Promise<AsyncDis
   const registration = await Registration.open(
     { host: "127.0.0.1", port: Number(manager.split(":")[1]) },
     { name: "strange", udp: address, control: address, region: null },
-    { onState: () => {} },
     ownSecret(),
   );
   stack.defer(() => registration.close());

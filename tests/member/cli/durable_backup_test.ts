@@ -28,7 +28,9 @@ ioTest("a backup of a closed group is restored beside it, with the same names", 
   Deno.writeTextFileSync(secret[1], newSecret(null), { mode: 0o600 });
   const [a, b] = await original.startView("ab", secret);
   await put(b, "saved");
-  assertRefused(await backUp(original, file), 1, /this group is closed/);
+  const outsider = await backUp(original, file);
+  assert.match(outsider.stderr, /a: its secret is another one/);
+  assert.equal(outsider.code, 1);
   const { events } = await backUp(original, file, [...secret, "--json"]);
   const contents = { position: 1, snapshotBytes: 0, messages: 1 };
   assert.deepEqual(events, [{ event: "ok", command: "backup", from: "a", to: file, ...contents }]);

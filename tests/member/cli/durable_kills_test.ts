@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { effort } from "../../effort.ts";
+import { OPEN } from "../../own_secret.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { isInstalled, LANGUAGES } from "../client/replicas.ts";
@@ -42,7 +43,7 @@ ioTest(
       "-o",
       trace,
     ];
-    const words = ["--udp", "portable", "--failure-timeout", "30s"];
+    const words = ["--udp", "portable", "--failure-timeout", "30s", ...OPEN];
     const a = group.start("a", words, { prefix });
     const b = group.start("b", words);
     await Promise.all([untilView(a, "ab"), untilView(b, "ab")]);

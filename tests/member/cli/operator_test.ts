@@ -5,6 +5,7 @@ import { newSecret } from "../../../src/net/secret_file.ts";
 import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { concurrentTests } from "../../concurrent_tests.ts";
+import { DatagramTap } from "../../compare/cli/datagram_tap.ts";
 import { freePort } from "../../free_ports.ts";
 import { ownAuthenticator } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
@@ -35,20 +36,20 @@ function writeMembers(folder: TemporaryFolder, ports: Readonly<Record<string, nu
  */
 class Proxy implements Disposable {
   readonly #sockets = new Set<Socket>();
-  readonly #udp: Deno.DatagramConn;
+  readonly #udp: DatagramTap;
   readonly #server: ReturnType<typeof createServer>;
   readonly #answered = Promise.withResolvers<void>();
   #isStopped = false;
 
   constructor(port: number, target: number) {
-    this.#udp = Deno.listenDatagram({ transport: "udp", hostname: LOCALHOST, port });
+    this.#udp = DatagramTap.open(port);
     this.#server = createServer((client) => {
       const server = connect(target, LOCALHOST);
       for (const socket of [client, server]) this.#sockets.add(socket.on("error", () => {}));
       client.pipe(server).pipe(client);
       server.once("data", () => this.#answered.resolve());
     }).listen(port, LOCALHOST);
-    this.#forward(target).catch(() => {}); // It was stopped.
+    this.#udp.forwardTo(`${LOCALHOST}:${target}`);
   }
 
   /** Resolves when the target has answered on a connection. */
@@ -60,18 +61,12 @@ class Proxy implements Disposable {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#server.close();
-    this.#udp.close();
+    void this.#udp[Symbol.asyncDispose]();
     for (const socket of this.#sockets) socket.destroySoon();
   }
 
   [Symbol.dispose](): void {
     this.stop();
-  }
-
-  async #forward(port: number): Promise<void> {
-    for await (const [bytes] of this.#udp) {
-      await this.#udp.send(bytes, { transport: "udp", hostname: LOCALHOST, port });
-    }
   }
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
-import { ownSecret } from "../../own_secret.ts";
+import { ownAuthenticator, ownSecret } from "../../own_secret.ts";
 import { testWith } from "../../requirements.ts";
 import { Receiver } from "../host/receiver.ts";
 import { PersistentGroup, runCommands } from "./persistent_group.ts";
@@ -13,7 +13,10 @@ testWith("POSIX signals")(
     const [stopped, dead] = await group.startProcesses("stopped", "dead");
     await using crowd = new AsyncDisposableStack();
     const members = await Promise.all(
-      Array.from({ length: 47 }, (_, i) => Receiver.register(`m${i}`, group.address)),
+      Array.from(
+        { length: 47 },
+        (_, i) => Receiver.register(`m${i}`, group.address, ownAuthenticator()),
+      ),
     );
     for (const member of members) crowd.use(member);
     stopped!.kill("SIGSTOP");

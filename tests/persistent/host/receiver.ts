@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
+import type { Authenticator } from "../../../src/net/authenticator.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import {
@@ -37,21 +38,26 @@ export class Receiver implements AsyncDisposable {
   #acknowledged = 0;
 
   /** Listens, without registering yet. */
-  static async listen(): Promise<Receiver> {
+  static async listen(authenticator?: Authenticator): Promise<Receiver> {
     const receiver = new Receiver();
     receiver.#server = await TcpServer.listen(
       { host: "127.0.0.1", port: 0 },
       (connection) => receiver.#serve(connection),
+      { authenticator },
     );
     return receiver;
   }
 
   /** Registers; resolves when the coordinator has connected. */
-  static async register(id: string, coordinator: Address): Promise<Receiver> {
-    const receiver = await Receiver.listen();
+  static async register(
+    id: string,
+    coordinator: Address,
+    authenticator?: Authenticator,
+  ): Promise<Receiver> {
+    const receiver = await Receiver.listen(authenticator);
     const { address } = receiver;
     const request = newRequestId();
-    const reply = await new CoordinatorClient(coordinator)
+    const reply = await new CoordinatorClient(coordinator, authenticator)
       .send({ type: "register", request, id, address, takeOver: false });
     assert.equal(reply.type, "ok", JSON.stringify(reply));
     await receiver.until(() => receiver.#isConnected);

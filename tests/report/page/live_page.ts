@@ -97,8 +97,8 @@ browserTest(
     await page.getByRole("tab", { name: "lamport" }).click();
     await page.locator("#diagram").getByText("lamport", { exact: true }).waitFor();
     assert.deepEqual(
-      [...new Set(browser.requests.map((request) => new URL(request).pathname))],
-      ["/", "/events"],
+      [...new Set(browser.requests.map((request) => request.replace(url, "")))],
+      ["", "events"],
     );
   },
 );

@@ -94,7 +94,7 @@ test("a lock keeps waiting for a suspended node, and says so", async () => {
   const [a] = await ring.startProcesses();
   a.kill("SIGSTOP");
   const job = ring.run(ring.wordsWithoutLease("a", ...JOB));
-  await job.complaint(/No answer from the node/);
+  await job.complaint(/The node .* didn't answer/);
   a.kill("SIGCONT");
   assert.equal((await job.end()).code, 0);
 });
