@@ -16,8 +16,6 @@ export async function makeDesk(owned: AsyncDisposableStack): Promise<Place> {
     env: {
       PATH: programs.searchPath,
       HOME: await makeFolder(owned),
-      // The same as for the commands that run in this process.
-      XDG_CONFIG_HOME: Deno.env.get("XDG_CONFIG_HOME")!,
       XDG_CACHE_HOME: cacheFolder(),
       NO_COLOR: "1",
       TERM: "xterm",

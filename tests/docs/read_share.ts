@@ -29,6 +29,8 @@ LOCAL_LAUNCHER.spawn = spawnHere;
 
 const [share, placeAsJson] = Deno.args as [string, string];
 const given: Place = JSON.parse(placeAsJson);
+// The commands that run in this process need the same secret as those in shells.
+Deno.env.set("XDG_CONFIG_HOME", `${given.env.HOME}/.config`);
 
 const pages = sectionsOf(share, await readPages());
 

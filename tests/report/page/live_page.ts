@@ -97,7 +97,7 @@ browserTest(
     await page.getByRole("tab", { name: "lamport" }).click();
     await page.locator("#diagram").getByText("lamport", { exact: true }).waitFor();
     assert.deepEqual(
-      [...new Set(browser.requests.map((request) => request.replace(url, "")))],
+      [...new Set(browser.requests.map((request) => request.replace(String(url), "")))],
       ["", "events"],
     );
   },
