@@ -7,7 +7,7 @@ import { describeFileError } from "../os/files.ts";
 import { configFolder } from "../os/state_folder.ts";
 import { inputError, UsageError } from "./exit_codes.ts";
 import { maybe } from "./options.ts";
-import { describeMismatch } from "./secret_mismatch.ts";
+import { mismatchDescriber } from "./secret_mismatch.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 import { file } from "./values/path.ts";
 
@@ -76,8 +76,9 @@ export async function createAuthenticator(
   const cipher = line === null
     ? null
     : (await import("../net/secret_file.ts")).cipherFromSecretLine(line);
+  const describeMismatch = mismatchDescriber(findSecretFile(options));
   return new Authenticator(cipher, (mismatch) => {
-    const reason = describeMismatch(mismatch, findSecretFile(options));
+    const reason = describeMismatch(mismatch);
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);
   });

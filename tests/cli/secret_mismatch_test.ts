@@ -1,7 +1,7 @@
 /** Each pair of commands explains different secrets on the side that has the wrong one. */
 
 import assert from "node:assert/strict";
-import { describeMismatch } from "../../src/cli/secret_mismatch.ts";
+import { mismatchDescriber } from "../../src/cli/secret_mismatch.ts";
 import { freePort } from "../free_ports.ts";
 import { ioTest } from "../permissions.ts";
 import { testWith } from "../requirements.ts";
@@ -71,14 +71,24 @@ for (const [group, newcomer, exits] of PAIRS) {
 
 ioTest("the remedy depends on who may have the wrong secret, and on where it is from", () => {
   const mismatch = { host: "192.0.2.200", reason: "foreign", isServer: true } as const;
+  const describeMismatch = (mismatch, file, sudoUser) =>
+    mismatchDescriber(file, sudoUser)(mismatch);
   assert.match(describeMismatch(mismatch, undefined, ""), /show' there\. Then, here, paste /);
   assert.match(
     describeMismatch({ ...mismatch, isServer: false }, undefined, ""),
     /show' on the machine that has the group's secret/,
   );
-  assert.match(describeMismatch(mismatch, "group.key", "ada"), /than the one in "group\.key"/);
+  assert.match(describeMismatch(mismatch, "group.key", "ada"), /has the one in "group\.key"/);
   assert.match(
     describeMismatch(mismatch, undefined, "ada"),
     /add --secret-file ~ada\/\.config\/mpcomm\/secret$/,
   );
+});
+
+ioTest("a newcomer that all members refuse reads the remedy once", () => {
+  const describe = mismatchDescriber(undefined, "");
+  const mismatch = { host: "192.0.2.200", reason: "foreign", isServer: false } as const;
+  assert.match(describe(mismatch), /secret show/);
+  assert.equal(describe({ ...mismatch, host: "192.0.2.201" }), "192.0.2.201 has another secret");
+  assert.match(describe({ ...mismatch, reason: "open" }), /secret show/);
 });
