@@ -11,10 +11,10 @@ const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 const INVISIBLE = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 
 /**
- * Matches a group's secret, which can end up in an error message if the secret file is passed where
- * another file is expected.
+ * Matches a group's secret, which can end up in an error message if it, or its file, is given in the
+ * wrong place.
  */
-const SECRET_PATTERN = /(mpcomm-secret-)[\w-]+/g;
+const SECRET_PATTERN = /(mpcomm-secret-)\d+-[\w-]+/g;
 
 /**
  * Matches the credentials in a NATS URL, which can end up in an error message if a mistyped or
@@ -23,16 +23,20 @@ const SECRET_PATTERN = /(mpcomm-secret-)[\w-]+/g;
 const CREDENTIALS_IN_ARGUMENT = /\b((?:nats|tls)[:/]{2,}).*@/gis;
 const CREDENTIALS_IN_MESSAGE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
 
-/** Redacts the credentials of NATS URLs in a message. */
+export function redactSecrets(text: string): string {
+  return text.replace(SECRET_PATTERN, "$1…");
+}
+
+/** Redacts secrets, and the credentials of NATS URLs, in a message. */
 export function redactCredentials(message: string): string {
-  return message.replace(CREDENTIALS_IN_MESSAGE, "$1…@");
+  return redactSecrets(message).replace(CREDENTIALS_IN_MESSAGE, "$1…@");
 }
 
 /**
  * Quotes text on one line. Truncates long text, escapes unprintable characters and redacts secrets.
  */
 export function quote(text: string): string {
-  const redacted = text.replace(SECRET_PATTERN, "$1…").replace(CREDENTIALS_IN_ARGUMENT, "$1…@");
+  const redacted = redactSecrets(text).replace(CREDENTIALS_IN_ARGUMENT, "$1…@");
   const characters = [...redacted];
   const truncated = characters.length <= MAX_QUOTED_LENGTH
     ? redacted

@@ -44,35 +44,33 @@ function describeRemedy(
 ): string {
   const isLocal = isOwnHost(host);
   const [here, there] = isLocal ? ["as this user", "as that process's user"] : ["here", "there"];
-  if (reason === "sealed") {
-    return `To join it, ${
-      share(there, here)
-    } without --secret-file none or MPCOMM_SECRET_FILE=none`;
-  }
+  const isSudo = sudoUser && sudoUser !== "root" && namedFile === undefined;
+  const sudoNote = isSudo
+    ? "Under sudo, mpcomm uses root's secret; for yours, add --secret-file " +
+      `~${sudoUser}/.config/mpcomm/secret. `
+    : "";
   if (reason === "open") {
-    return `To close the group, ${
-      share(here, there)
-    }, upgraded and without that option. To admit ` +
-      "anybody instead, add --secret-file none here";
+    const step = namedFile === undefined
+      ? share(here, there)
+      : `give it a copy of ${quote(namedFile)} as --secret-file`;
+    return `To close the group, first upgrade that process or drop its option, and ${step}. To ` +
+      "admit anybody instead, use --secret-file none here";
   }
-  if (namedFile !== undefined) {
+  if (reason === "foreign" && namedFile !== undefined) {
     return `This process has the one in ${quote(namedFile)}. Put the group's secret into each ` +
       "process's --secret-file, and start mpcomm again. Without that option, a process uses " +
       "~/.config/mpcomm/secret, which 'mpcomm secret set < FILE' replaces";
-  }
-  if (sudoUser && sudoUser !== "root") {
-    return "Under sudo, mpcomm uses root's secret. To use yours, add --secret-file " +
-      `~${sudoUser}/.config/mpcomm/secret`;
   }
   // Between equals, either side may be the one that is wrong.
   const [owner, other] = isLocal
     ? ["as the user who has the group's secret", "as the other user"]
     : ["on the machine that has the group's secret", "on the other machine"];
-  return "If the group runs with --secret-file, give that option here too. Otherwise, " +
-    (isServer ? share(there, here) : share(owner, other));
+  return `${sudoNote}If the group runs with --secret-file, give that option here too. Otherwise, ` +
+    (isServer || reason === "sealed" ? share(there, here) : share(owner, other)) +
+    (reason === "sealed" ? " without --secret-file none or MPCOMM_SECRET_FILE=none" : "");
 }
 
 function share(source: string, target: string): string {
   return `run 'mpcomm secret show' ${source}. Then, ${target}, paste the line that it prints ` +
-    "(echo … | mpcomm secret set), and start mpcomm again";
+    "(echo … | mpcomm secret set) into a shell, and start mpcomm again";
 }

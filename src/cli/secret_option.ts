@@ -18,7 +18,7 @@ export const SECRET_VARIABLE = "MPCOMM_SECRET_FILE";
 export const NO_SECRET = "none";
 
 /**
- * The variable in which a lab passes the secret itself, or {@linkcode NO_SECRET}, to its local
+ * The variable in which a lab passes the secret itself to its local
  * processes. The secret may have no file, or a pipe that can't be read a second time.
  */
 export const LAB_SECRET_VARIABLE = "MPCOMM_LAB_SECRET";
@@ -70,9 +70,9 @@ export function ownSecretPath(): string {
 export async function createAuthenticator(
   options: SecretOptions,
   terminal: Terminal,
-  loadedLine: string | null = null,
+  loadedLine?: string | null,
 ): Promise<Authenticator> {
-  const line = loadedLine ?? await loadSecretLine(options);
+  const line = loadedLine === undefined ? await loadSecretLine(options) : loadedLine;
   const cipher = line === null
     ? null
     : (await import("../net/secret_file.ts")).cipherFromSecretLine(line);
@@ -104,10 +104,10 @@ export async function chooseLabSecret(options: SecretOptions): Promise<string | 
 export async function loadSecretLine(options: SecretOptions): Promise<string | null> {
   const isFromOption = options.secretFile !== undefined;
   const labSecret = isFromOption ? undefined : Deno.env.get(LAB_SECRET_VARIABLE);
-  if (labSecret) return labSecret === NO_SECRET ? null : labSecret;
+  if (labSecret) return labSecret;
   const namedPath = findSecretFile(options);
   if (namedPath === NO_SECRET) return null;
-  if (namedPath?.startsWith("mpcomm-secret-")) {
+  if (namedPath?.includes("mpcomm-secret-1-")) {
     throw new UsageError("--secret-file takes the name of a file, not the secret itself");
   }
   const { readSecretLine } = await import("../net/secret_file.ts");

@@ -23,6 +23,11 @@ export const passphraseOption = object("Options", {
  */
 export async function askPassphrase(terminal: Terminal): Promise<string> {
   const passphrase = await promptHidden("Passphrase: ", terminal);
+  if (passphrase.includes("mpcomm-secret-")) {
+    throw new UsageError(
+      "that is a secret, not a passphrase: run mpcomm secret set without options",
+    );
+  }
   if ([...passphrase].length < MIN_PASSPHRASE_LENGTH) {
     throw new UsageError(
       `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: choose five random words`,

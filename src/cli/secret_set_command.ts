@@ -62,7 +62,7 @@ async function askSecret(terminal: Terminal): Promise<string> {
     if (line === null) break;
     text += `\n${line}`;
   }
-  const secret = parseSecret(text.replace(/^echo (\S+) \| mpcomm secret set$/m, "$1"));
+  const secret = parseSecret(text);
   if (typeof secret !== "string" && text.length <= MAX_SECRET_FILE_BYTES) {
     return formatSecret(secret);
   }

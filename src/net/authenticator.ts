@@ -133,7 +133,7 @@ export class Authenticator {
   /** Counts rejected traffic from a host. */
   recordRefusal(host: string, reason: Refusal): void {
     this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
-    if (isReported(reason)) this.#report({ host, reason, isServer: false });
+    if (isReported(reason)) this.reportMismatch({ host, reason, isServer: false });
   }
 
   /** Returns the datagram that notifies a sender of a refusal, or null if none is due. */
@@ -144,10 +144,18 @@ export class Authenticator {
 
   /** Handles a host's notice that it rejects this process's traffic. */
   onRefusedBy(host: string, reason: ReportedRefusal, isServer = false): void {
-    this.#report({ host, reason: REPORTED_REFUSALS[reason].mirrored, isServer });
+    this.reportMismatch({ host, reason: REPORTED_REFUSALS[reason].mirrored, isServer });
   }
 
-  #report(mismatch: SecretMismatch): void {
+  /** Whether a host has recently shown a secret that differs from this process's. */
+  isMismatched(host: string): boolean {
+    return Object.keys(REPORTED_REFUSALS).some((reason) =>
+      this.#recentMismatches.has(`${host} ${reason}`)
+    );
+  }
+
+  /** Warns about a mismatch, unless it has been going on. */
+  reportMismatch(mismatch: SecretMismatch): void {
     const key = `${mismatch.host} ${mismatch.reason}`;
     if (this.#recentMismatches.add(key)) this.#onMismatch(mismatch);
     else this.#recentMismatches.refresh(key);
@@ -174,6 +182,10 @@ class RecentKeys {
     if (this.#expiries.has(key) || this.#expiries.size >= MAX_RECENT_KEYS) return false;
     this.#expiries.set(key, now + this.#lifetimeMs);
     return true;
+  }
+
+  has(key: string): boolean {
+    return performance.now() < (this.#expiries.get(key) ?? 0);
   }
 
   /** Restarts the key's lifetime, if the set has it. */

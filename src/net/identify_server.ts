@@ -7,7 +7,12 @@ import type { Address } from "../base/address.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { identifyFromReply, probeServer } from "./server_probe.ts";
 import { openTcp } from "./tcp_client.ts";
-import { airPlayHint, connectError, WrongServerError } from "./tcp_errors.ts";
+import {
+  airPlayHint,
+  connectError,
+  HandshakeTimeoutError,
+  WrongServerError,
+} from "./tcp_errors.ts";
 
 /**
  * Returns an error that names the server found instead of `expectedKind`, such as "manager".
@@ -19,8 +24,10 @@ export async function explainWrongServer(
   error: Error,
   authenticator?: Authenticator,
 ): Promise<Error> {
-  const actualServer = await identifyServer(address, authenticator);
-  if (actualServer === null) error.message += airPlayHint(address.port);
+  // A server of a text protocol waits for a line break, which a handshake doesn't have.
+  const isSilent = error.cause instanceof HandshakeTimeoutError;
+  const actualServer = await identifyServer(address, isSilent ? undefined : authenticator);
+  if (actualServer === null && !isSilent) error.message += airPlayHint(address.port);
   if (actualServer === null || actualServer.includes(expectedKind)) return error;
   return connectError(new WrongServerError(actualServer, { cause: error }), expectedKind, address);
 }

@@ -33,7 +33,9 @@ export async function readSecretLine(path: string): Promise<string> {
 
 /** Creates the cipher for a secret in the text format that {@linkcode newSecret} returns. */
 export function cipherFromSecretLine(line: string): GroupCipher {
-  return createGroupCipher(parseSecret(line) as Uint8Array);
+  const secret = parseSecret(line);
+  if (typeof secret === "string") throw new SyntaxError(secret);
+  return createGroupCipher(secret);
 }
 
 /**

@@ -10,6 +10,9 @@ import { type ByteStream, remoteReason } from "./authenticator.ts";
 /** The timeout for connecting. Waiting for the reply has a separate timeout of the same length. */
 const PROBE_TIMEOUT_MS = 1000;
 
+/** Its length is a line break, so that servers of text protocols reply too. */
+export const PROBE_FRAME: Uint8Array = encodeFrame({ type: "who" });
+
 /**
  * Substrings of the errors with which mpcomm's servers reject an unknown message type. These are wire
  * format, because released clients and servers rely on them. All but the last come from `messages` in
@@ -37,7 +40,7 @@ export async function probeServer(
   const connection = cleanup.use(await connect(PROBE_TIMEOUT_MS));
   cleanup.adopt(setTimeout(() => cleanup.dispose(), PROBE_TIMEOUT_MS), clearTimeout);
   const reply = new Uint8Array(1024);
-  const bytesRead = await connection.write(encodeFrame({ type: "who" }))
+  const bytesRead = await connection.write(PROBE_FRAME)
     .then(() => connection.read(reply)).catch(() => null);
   return reply.subarray(0, bytesRead ?? 0);
 }

@@ -62,10 +62,10 @@ function describeListenError(error: unknown, address: ListenAddress): string {
 function natHint({ host, port, option }: ListenAddress): string {
   if (isLoopback(host) || isUnspecified(host)) return "";
   const wildcard = formatAddress({ host: wildcardHostFor(host), port });
-  const args = option === undefined
-    ? ["--listen", wildcard, "--advertise", formatAddress({ host, port })]
-    : [option, wildcard];
-  return `: is its network or VPN up? On a cloud VM behind NAT, write ${commandLine(args)}`;
+  const advertise = commandLine(["--advertise", formatAddress({ host, port })]);
+  return `: is its network or VPN up? On a cloud VM behind NAT, write ` +
+    commandLine([option ?? "--listen", wildcard]) +
+    (option === undefined ? `, and without a machines file also ${advertise}` : "");
 }
 
 /** Returns a sentence to append if an unknown program has this TCP port, or "". */

@@ -91,7 +91,9 @@ export class UdpMonitor<Peer extends AwaitedPeer = AwaitedPeer> {
     const awaited = new Map(this.#options.listAwaited().map((peer) => [formatAddress(peer), peer]));
     this.#watches = Array.from(awaited, ([key, peer]) => previous.get(key) ?? this.#watch(peer));
     this.#socket.onTraffic = awaited.size === 0 ? null : this.#onTraffic;
-    for (const { peer, detector } of this.#watches) {
+    for (const { peer, ips, detector } of this.#watches) {
+      // A peer that refuses this process says so only now and then, and no firewall is to blame.
+      if (ips.some((ip) => this.#socket.authenticator.isMismatched(ip))) detector.onReceived();
       const cause = detector.tick();
       if (cause !== null) this.#options.onWarning(describeSilence(peer, cause, this.#options.self));
     }

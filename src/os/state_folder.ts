@@ -1,22 +1,23 @@
 /** Where mpcomm keeps its state and the user's secret by default. */
 
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 
 /** What to do if the default folder can't be used. */
 export const STATE_FOLDER_REMEDY = "Fix that, or set XDG_STATE_HOME to a writable folder";
 
 /** Returns the default folder for mpcomm's state, or null if the environment doesn't define one. */
 export function stateFolder(): string | null {
-  return userFolder("XDG_STATE_HOME", ".local/state");
+  return userFolder(Deno.env.get("XDG_STATE_HOME"), ".local/state");
 }
 
 /** Like {@linkcode stateFolder}, for the user's settings. */
 export function configFolder(): string | null {
-  return userFolder("XDG_CONFIG_HOME", ".config");
+  // A relative path would mean another secret in each folder. The XDG specification ignores it too.
+  const base = Deno.env.get("XDG_CONFIG_HOME") ?? "";
+  return userFolder(isAbsolute(base) ? base : undefined, ".config");
 }
 
-function userFolder(variable: string, defaultInHome: string): string | null {
-  const base = Deno.env.get(variable);
+function userFolder(base: string | undefined, defaultInHome: string): string | null {
   if (base) return join(base, "mpcomm");
   const home = Deno.env.get("HOME") || Deno.env.get("USERPROFILE");
   if (!home) return null;

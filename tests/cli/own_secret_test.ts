@@ -2,10 +2,13 @@
 
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
-import { createSecretFile, newSecret } from "../../src/net/secret_file.ts";
+import { normalize } from "node:path";
+import { parseChatInput } from "../../src/chat/cli/chat_input.ts";
+import { createSecretFile, newSecret, storeSecret } from "../../src/net/secret_file.ts";
 import { shellQuote } from "../../src/os/shell_quote.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { ioTest } from "../permissions.ts";
+import { powerCutTest } from "../power_cut.ts";
 import { testWith } from "../requirements.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { mpcommWords } from "./mpcomm.ts";
@@ -128,4 +131,44 @@ ioTest("secret set changes nothing unless it gets one whole secret that will be 
   const ignored = await user.run(["secret", "set"], secret, { MPCOMM_SECRET_FILE: "group.key" });
   assertRefused(ignored, 2, /while MPCOMM_SECRET_FILE is set/);
   assert.equal(user.secret, old);
+});
+
+ioTest("a secret that is given in the wrong place isn't repeated", async () => {
+  using user = new User();
+  const secret = newSecret(null);
+  const participant = ["participant", "--id", "a", "--log", `${user}/log`, "--json"];
+  for (
+    const [args, input] of [
+      [[...LIST, "--secret-file", ` echo ${secret} | mpcomm secret set`]],
+      [["coordinator", secret]],
+      [[...participant, "--coordinator", "127.0.0.1:1"], `${secret}\n`],
+      [["secret", "set", "--passphrase"], secret],
+    ] as const
+  ) {
+    const { stdout, stderr } = await user.run([...args], input);
+    assert.match(stderr, /secret/);
+    assert.ok(!(stdout + stderr).includes(secret.slice(-20)), stdout + stderr);
+  }
+  assert.equal(parseChatInput(` echo ${secret} | mpcomm secret set`).type, "invalid");
+});
+
+ioTest("a relative XDG_CONFIG_HOME is ignored", async () => {
+  using user = new User();
+  const { events } = await user.run(["secret", "show", "--json"], "", { XDG_CONFIG_HOME: "etc" });
+  assert.equal(events[0].file, normalize(user.file));
+});
+
+ioTest("a lab's variable with something else than a secret gives no key", async () => {
+  using user = new User();
+  for (const MPCOMM_LAB_SECRET of ["none", "x"]) {
+    assertRefused(await user.run(LIST, "", { MPCOMM_LAB_SECRET }), 1, /isn't a secret/);
+  }
+});
+
+powerCutTest("a secret and its copy are on disk before they are reported", (folder, disk) => {
+  const file = `${folder}/mpcomm/secret`;
+  createSecretFile(file, newSecret(null));
+  disk.assertDurable();
+  storeSecret(file, newSecret(null));
+  disk.assertDurable();
 });

@@ -78,10 +78,12 @@ ioTest("the remedy depends on who may have the wrong secret, and on where it is 
     describeMismatch({ ...mismatch, isServer: false }, undefined, ""),
     /show' on the machine that has the group's secret/,
   );
+  const open = describeMismatch({ ...mismatch, reason: "open" }, "group.key", "");
+  assert.match(open, /first upgrade .* a copy of "group\.key"/);
   assert.match(describeMismatch(mismatch, "group.key", "ada"), /has the one in "group\.key"/);
   assert.match(
     describeMismatch(mismatch, undefined, "ada"),
-    /add --secret-file ~ada\/\.config\/mpcomm\/secret$/,
+    /add --secret-file ~ada\/\.config\/mpcomm\/secret\. If the group runs with/,
   );
 });
 

@@ -1,11 +1,14 @@
 /** How closed groups treat members and attackers, over real sockets. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { listMembers, ManagerUnavailableError } from "../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../src/manager/host/manager_server.ts";
 import { Authenticator, type ByteStream } from "../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { createGroupCipher } from "../../src/net/encrypted_stream.ts";
+import { identifyServer } from "../../src/net/identify_server.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";
@@ -163,6 +166,25 @@ ioTest("a server that closes every connection isn't taken for an open one", asyn
   const { authenticator, lines } = newAuthenticator(7);
   await assert.rejects(listMembers(proxy.address, { authenticator }), ManagerUnavailableError);
   await proxy.close();
+  assert.deepEqual(lines, []);
+});
+
+ioTest("a server that waits for a line break is named", async () => {
+  const server = createServer((socket) => {
+    socket.on("data", (data) => data[3] === 0x0a && data[0] === 0 && socket.end("HTTP/1.0 400"));
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const address = { ...LOOPBACK, port: (server.address() as { port: number }).port };
+  const options = { ...newAuthenticator(7), timeoutMs: 1000 };
+  await assert.rejects(listMembers(address, options), /No manager at .*, but an HTTP server/);
+  server.close();
+});
+
+ioTest("a closed server doesn't take the probe after a timeout for an open process", async () => {
+  const { authenticator, lines } = newAuthenticator(7);
+  const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
+  assert.equal(await identifyServer(server.address), null);
+  await server.close();
   assert.deepEqual(lines, []);
 });
 

@@ -55,7 +55,7 @@ Deno.test("an address from an option is bound exactly, or not at all", async () 
   assert.equal(await boundHost("c", ["203.0.113.1", "10.0.0.5"], false), "10.0.0.5");
   await assert.rejects(
     boundHost("vm", ["203.0.113.1"], false),
-    /vm is not an address .* --listen 0.0.0.0:1 --advertise vm:1$/,
+    /vm is not an address .* --listen 0.0.0.0:1, .* --advertise vm:1$/,
   );
 });
 

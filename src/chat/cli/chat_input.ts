@@ -40,6 +40,10 @@ export type ChatInput =
  */
 export function parseChatInput(line: string): ChatInput {
   if (line.trim() === "") return { type: "empty" };
+  // A chat with the wrong secret asks for this line, and its prompt is the nearest place to paste.
+  if (/^\s*echo mpcomm-secret-/.test(line)) {
+    return { type: "invalid", reason: "not sent: type /quit, and paste the secret into the shell" };
+  }
   if (line.startsWith("//")) return { type: "text", text: line.slice(1) };
   if (!line.startsWith("/")) return { type: "text", text: line };
   const [word = "", ...args] = line.slice(1).trim().split(/\s+/);

@@ -21,7 +21,7 @@ import { styleText } from "node:util";
 import type { Millis } from "../../base/process.ts";
 import { truncateToWidth } from "../../text/display_width.ts";
 import { relayedStreams } from "../lab_relay.ts";
-import { oneLine, redactCredentials } from "../quote.ts";
+import { oneLine, redactCredentials, redactSecrets } from "../quote.ts";
 import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
 import { Output } from "./output.ts";
 import { DEFAULT_WIDTH, type MaybeTerminal, STANDARD_STREAMS, type Streams } from "./streams.ts";
@@ -240,7 +240,9 @@ export class Terminal {
   /** Prints an object as one line of JSON, in `--json` mode only. */
   event(object: Readonly<Record<string, unknown>>): void {
     if (!this.json || this.#isStdoutTaken) return;
-    this.#emit(this.#streams.stdout, `${JSON.stringify(object)}\n`);
+    const line = `${JSON.stringify(object)}\n`;
+    const isProblem = object.event === "error" || object.event === "warning";
+    this.#emit(this.#streams.stdout, isProblem ? redactSecrets(line) : line);
   }
 
   /** Prints a line of human-readable text, except with `--quiet`. */

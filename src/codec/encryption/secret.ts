@@ -20,11 +20,13 @@ export function formatSecret(secret: Uint8Array): string {
 }
 
 /**
- * Parses a secret file, which may also have blank lines and `#` comments. Returns the secret, or an
- * error message.
+ * Parses a secret file, which may also have blank lines and `#` comments, or the line of `secret
+ * show`. Returns the secret, or an error message.
  */
 export function parseSecret(text: string): Uint8Array | string {
-  const lines = text.split(/\r\n|\n|\r/).map((line) => line.replace(/#.*/, "").trim());
+  const lines = text.replace(/echo (\S+) \| mpcomm secret set/, "$1").split(/\r\n|\n|\r/).map((
+    line,
+  ) => line.replace(/#.*/, "").trim());
   const [line, ...extraLines] = lines.filter((line) => line !== "");
   if (line === undefined) return "this file is empty: create a secret with mpcomm secret > FILE";
   if (!line.startsWith(SECRET_PREFIX)) {

@@ -15,7 +15,7 @@ import { isInBackground } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
 import { advertisedField, printReachability, warnAboutMalformed } from "../../cli/warnings.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
+import { Authenticator } from "../../net/authenticator.ts";
 import { chooseListenAddress } from "../../net/bind.ts";
 import {
   type CoordinatorConfig,
@@ -68,7 +68,15 @@ export async function runCoordinator(
   const fatalError = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
   const unreachableIds = new Set<string>();
+  let isInGroup = false;
   const onEvent = (event: CoordinatorEvent) => {
+    if (event.type === "leading") isInGroup = true;
+    if (event.type === "following" && !isInGroup) {
+      checkSecret(event.leader, authenticator).then(
+        (isSame) => isInGroup ||= isSame,
+        fatalError.reject,
+      );
+    }
     if (terminal.interactive) {
       // A connection follows every `register` and `reconnect`, and matters only after a failure.
       if (event.type === "lost") unreachableIds.add(event.id);
@@ -102,6 +110,26 @@ export async function runCoordinator(
   if (storeFailure === null) return signals.exitCode(0);
   terminal.error(`the last write to the store failed: ${storeFailure}`);
   return signals.exitCode(1);
+}
+
+/**
+ * Returns whether the leader has admitted this coordinator. The store elects leaders without regard
+ * to secrets, so one with another secret could take over, and lock the group out.
+ *
+ * @throws {UsageError} if the secrets differ, so that a supervisor doesn't try again.
+ */
+async function checkSecret(leader: Address, authenticator: Authenticator): Promise<boolean> {
+  let isMismatch = false;
+  const observer = new Authenticator(authenticator.cipher, (mismatch) => {
+    isMismatch = true;
+    authenticator.reportMismatch(mismatch);
+  });
+  const isAdmitted = await new CoordinatorClient(leader, observer).status({ isSingleAttempt: true })
+    .then(() => true, () => false);
+  if (!isMismatch) return isAdmitted;
+  throw new UsageError(
+    `the leader at ${formatAddress(leader)} doesn't have this coordinator's secret`,
+  );
 }
 
 /** Merges the config file and the command-line options. The options take precedence. */

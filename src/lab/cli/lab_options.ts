@@ -109,7 +109,7 @@ export const labOptions = merge(
   }),
   udpOptions,
   object(
-    "Closed group",
+    "Secret",
     secretOption("a new one for this run"),
   ),
   outputOptions,

@@ -6,7 +6,12 @@
 import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { EXIT_SUCCESS, inputError } from "../../cli/exit_codes.ts";
 import { nameList } from "../../cli/quote.ts";
-import { chooseLabSecret, LAB_SECRET_VARIABLE, NO_SECRET } from "../../cli/secret_option.ts";
+import {
+  chooseLabSecret,
+  LAB_SECRET_VARIABLE,
+  NO_SECRET,
+  SECRET_VARIABLE,
+} from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
@@ -55,7 +60,7 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
   const processes = new LabProcesses({
     ...labEnvironment(options, isInteractive, "all processes on one machine"),
     ...socketEnvironment(socketOptions),
-    [LAB_SECRET_VARIABLE]: secret ?? NO_SECRET,
+    ...(secret === null ? { [SECRET_VARIABLE]: NO_SECRET } : { [LAB_SECRET_VARIABLE]: secret }),
     ...(startListener === null ? {} : { [START_PORT_VARIABLE]: String(startListener.port) }),
   });
   using signals = catchSignals({ terminal, onForcedExit: () => processes.kill() });

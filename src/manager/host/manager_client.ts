@@ -6,6 +6,7 @@ import { explainWrongServer } from "../../net/identify_server.ts";
 import { describeAddress } from "../../net/named_hosts.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
+import { HandshakeTimeoutError } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import {
   type AddressConflict,
@@ -71,9 +72,13 @@ export async function sendManagerRequest(
     peerIsServer: true,
     authenticator,
     ...(signal && { signal }),
-  }).catch((error: Error) => {
+  }).catch(async (error: Error) => {
     const { message, cause } = error;
-    throw cause instanceof RejectedError ? error : new ManagerUnavailableError(message, { cause });
+    if (cause instanceof RejectedError) throw error;
+    const unavailable = new ManagerUnavailableError(message, { cause });
+    throw cause instanceof HandshakeTimeoutError
+      ? await explainWrongServer("manager", manager, unavailable)
+      : unavailable;
   });
   const managerLabel = `The manager at ${describeAddress(manager)}`;
   const cancel = () => connection.close();

@@ -18,7 +18,7 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { type Address, isUnspecified, type ListenAddress } from "../../base/address.ts";
+import { type Address, isLoopback, isUnspecified, type ListenAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { readSettings, type Warn } from "../../cli/config_files/config_file.ts";
 import { type Entry, FileSchema, withPrefixes } from "../../cli/config_files/file_schema.ts";
@@ -181,8 +181,9 @@ export async function parseCoordinatorConfig(
       return parseLenientAddress(withPort(text, host && config.find("port")), 0);
     },
   );
-  // Participants read `host` too, so like an entry in a machines file it may be a public address.
-  const mayWiden = host !== undefined && hostField === "host" && !isUnspecified(address.host);
+  // Participants' files have the same host, so like one in a machines file it may be public.
+  const mayWiden = hostField === "host" && !isUnspecified(address.host) &&
+    !isLoopback(address.host);
   const listen = mayWiden ? { ...address, mayWiden } : address;
   return { listen, tdMs: readSetting(config, path, "td", "td in seconds", parseSeconds) };
 }

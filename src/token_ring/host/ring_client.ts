@@ -5,6 +5,7 @@ import { explainWrongServer } from "../../net/identify_server.ts";
 import { describeAddress } from "../../net/named_hosts.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { HandshakeTimeoutError } from "../../net/tcp_errors.ts";
 import { clientHeartbeatIntervalMs } from "../protocol/client_lease.ts";
 import {
   decodeRingReply,
@@ -41,7 +42,11 @@ export class RingClient implements LockProvider {
    * @throws {Error} with one line that names the address, if the connection fails.
    */
   static async connect(node: RingNodeAddress): Promise<RingClient> {
-    return new RingClient(await openConnection(node), node);
+    const connection = await openConnection(node).catch(async (error: Error) => {
+      if (!(error.cause instanceof HandshakeTimeoutError)) throw error;
+      throw await explainWrongServer(SERVER_KIND, node.address, error);
+    });
+    return new RingClient(connection, node);
   }
 
   private constructor(connection: TcpConnection, node: RingNodeAddress) {

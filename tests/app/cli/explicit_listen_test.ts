@@ -44,7 +44,10 @@ for (const [i, line] of COMMANDS.entries()) {
     const [, option] = /(\S+) FOREIGN/.exec(line)!;
     const advertise = option === "--listen" ? ` --advertise ${host}:${port}` : "";
     const advice = `write ${option} ${wildcard}:${port}${advertise}\n`;
-    assert.ok(stderr.replaceAll("'", "").endsWith(advice), stderr);
+    assert.ok(
+      stderr.replaceAll(/'|, and without a machines file also/g, "").endsWith(advice),
+      stderr,
+    );
     assert.equal(code, 1);
   });
 }

@@ -136,6 +136,20 @@ withServer("a follower treats a client as the leader does", async (cluster) => {
   assert.equal(await connection.receive(), undefined);
 });
 
+withServer(
+  "a coordinator without the leader's secret exits, so it never takes over",
+  async (cluster) => {
+    await using group = new ReplicatedGroup(cluster.words(crypto.randomUUID()), 2);
+    await (await group.startCoordinator(0)).event("role");
+    for (const useOtherSecret of [() => group.makeSecret(), () => group.makeOpen()]) {
+      await useOtherSecret();
+      const { code, stderr } = await (await group.startCoordinator(1)).end();
+      assert.match(stderr, /warning: [^]*doesn't have this coordinator's secret/);
+      assert.equal(code, 2);
+    }
+  },
+);
+
 withServer("a closed group is closed at each of them", async (cluster) => {
   await using group = new ReplicatedGroup(cluster.words(), 2);
   await group.makeSecret();

@@ -80,7 +80,7 @@ Deno.test("only a host that participants read too may be a coordinator's public 
     const listen = await listenOf(`${key}=10.8.0.1\nport=6600\ntd=2`);
     assert.deepEqual(listen, { ...address, mayWiden: true });
   }
-  assert.deepEqual(await listenOf("10.8.0.1:6600\n2"), address);
+  assert.deepEqual(await listenOf("10.8.0.1:6600\n2"), { ...address, mayWiden: true });
   assert.deepEqual(await listenOf("listen=10.8.0.1:6600\ntd=2"), address);
   assert.deepEqual(await listenOf("host=vm\nbind=10.8.0.1\nport=6600\ntd=2"), address);
 });
