@@ -29,7 +29,7 @@ const LOADS: readonly Load[] = [
 const GROUP_SIZE = 3;
 
 /** On a busy machine, a longer warm-up would slow the start of other processes. */
-const MAX_DURATION_MS: Millis = 400;
+const MAX_DURATION_MS: Millis = 300;
 
 /** As large as a real run's random ID, which V8 stores differently from a small integer. */
 const RUN_ID = 2 ** 32 - 1;
@@ -59,9 +59,9 @@ export async function warmUp(
   signal: AbortSignal,
   maxDurationMs = MAX_DURATION_MS,
 ): Promise<boolean> {
+  const endsAt = performance.now() + maxDurationMs;
   // Otherwise all peers would load it at about the same message of a run, and delay that message.
   if (options.cipher !== null) await (await import("../../codec/encryption/aead.ts")).useWasm();
-  const endsAt = performance.now() + maxDurationMs;
   for (const load of LOADS) {
     if (signal.aborted || !await runGroup(load, options, endsAt, signal)) return false;
   }
