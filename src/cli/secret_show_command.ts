@@ -9,7 +9,7 @@ export const command: Command = {
   usage: ["secret show"],
   description: [
     "Prints a line to paste into a terminal on each other machine of the group. It stores your " +
-    "secret there. Whoever has the line can take part in all your groups.",
+    "secret there. Anyone with the line can take part in all your groups.",
     `If ${SECRET_VARIABLE} is set, the line has the secret in that file. With --json, only the ` +
     "file's name is printed.",
   ],

@@ -52,7 +52,7 @@ export function replaceDurably(
   const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
   const tempPath = join(folder, `.${basename(path)}${uniqueSuffix}.new`);
   const original = mode === undefined ? readPermissions(path) : null;
-  // Whoever opens the file before it has inherited the original's mode could keep reading it.
+  // A user who opens the file before it has inherited the original's mode could keep reading it.
   const tempMode = mode ?? (newFileMode & (original?.mode ?? newFileMode));
   // A crash may have left the file behind, with another mode or owner.
   if (isOnlyWriter) removeTempFile(tempPath);

@@ -3,7 +3,7 @@
  * because child processes would inherit a changed umask. Windows ignores modes.
  */
 
-/** For whatever holds a group's messages or state. */
+/** For files that hold a group's messages or state. */
 export const OWNER_ONLY = 0o600;
 export const OWNER_ONLY_FOLDER = 0o700;
 

@@ -188,7 +188,7 @@ ioTest("a closed server doesn't take the probe after a timeout for an open proce
   assert.deepEqual(lines, []);
 });
 
-Deno.test("each address is notified once a second, and strangers don't end the warnings", () => {
+Deno.test("each address is notified once a second, and outsiders don't end the warnings", () => {
   let now = 0;
   using cleanup = new DisposableStack();
   cleanup.adopt(performance.now, (original) => performance.now = original);

@@ -37,7 +37,7 @@ export const blocks = [
     ],
     [
       "a separate group",
-      "Whoever has your secret can join all your groups. So for a group with other people, run " +
+      "Anyone with your secret can join all your groups. So for a group with other people, run " +
       "mpcomm secret > group.key, and start every command with --secret-file group.key, or set " +
       "MPCOMM_SECRET_FILE to its path. A file that every user can read is refused.",
     ],
