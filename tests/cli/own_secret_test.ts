@@ -102,7 +102,7 @@ ioTest("secret set keeps each secret that it replaces, and prints none", async (
   using user = new User();
   const [a, b, c] = [newSecret(null), newSecret(null), newSecret(null)];
   const inputs = [a, `# ours\r\n${b}\r\n`, `${b}\n`, ` echo ${c} | mpcomm secret set\n`];
-  const copies = [];
+  const copies: unknown[] = [];
   for (const input of inputs) {
     const { events, stdout, stderr } = await user.run(["secret", "set", "--json"], input);
     assert.doesNotMatch(stdout + stderr, /mpcomm-secret/);

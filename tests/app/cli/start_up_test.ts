@@ -129,6 +129,7 @@ function hardEnvironment(folder: string): Record<string, string> {
   return {
     PATH: "/usr/bin:/bin",
     HOME: Deno.env.get("HOME") ?? folder,
+    XDG_CONFIG_HOME: Deno.env.get("XDG_CONFIG_HOME")!,
     NODE_OPTIONS: "--require dotenv/config --inspect-brk=127.0.0.1:0",
     NODE_CHANNEL_FD: "7",
     DENO_V8_FLAGS: "--no-such-flag",

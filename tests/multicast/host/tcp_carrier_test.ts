@@ -47,7 +47,7 @@ class Host {
   constructor(readonly member: Member, secret: Uint8Array | null) {
     const authenticator = new Authenticator(
       secret && createGroupCipher(secret),
-      (line) => this.warnings.push(line),
+      ({ reason }) => this.warnings.push(reason),
     );
     const group = {
       receive: () => assert.fail("a view message"),

@@ -106,7 +106,10 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
   const changed = new Waiter();
   const nodes = [new Node(changed), new Node(changed)];
   for (const node of nodes) {
-    const authenticator = new Authenticator(secret && createGroupCipher(secret), assert.fail);
+    const authenticator = new Authenticator(
+      secret && createGroupCipher(secret),
+      ({ reason }) => assert.fail(reason),
+    );
     node.socket = await DatagramSocket.open(ANY, node, authenticator);
   }
   const socket = createSocket("udp4").bind(ANY.port, ANY.host);

@@ -85,7 +85,7 @@ export class PersistentGroup extends Programs {
     const { stdout } = await runHere(["secret"]);
     await Deno.writeTextFile(this.secretFile, stdout, { mode: 0o600 });
     const cipher = cipherFromSecretLine(await readSecretLine(this.secretFile));
-    this.#authenticator = new Authenticator(cipher, assert.fail);
+    this.#authenticator = new Authenticator(cipher, ({ reason }) => assert.fail(reason));
   }
 
   /** The coordinator that runs, or ran last. */

@@ -64,7 +64,10 @@ for (const [name, options] of BUGGY_PROGRAMS) {
   pythonTest(`${name} is caught: ${options}`, async () => {
     const [property, expected] = EXPECTED[name]!;
     // A program that never converges would use up a long settling time.
-    const settle = property === "validity" || property === "agreement" ? "500ms" : "60s";
+    const neverConverges = property === "validity" || property === "agreement";
+    // This one's survivors must converge first, or the witness is one of their late messages.
+    const shortSettle = name === "DeliversWhatOnlyItHas" ? "15s" : "500ms";
+    const settle = neverConverges ? shortSettle : "60s";
     const common =
       `${LONG_TIMEOUT} --settle ${settle} --time 1s --seed 1 --runs 30 --jobs 1 --no-shrink`;
     const run = await test(`${options} ${common}`, ...PYTHON, FILE, name);

@@ -67,7 +67,7 @@ async function findAll(secret: string | null): Promise<void> {
   const peer = await PeerHost.open({
     authenticator: new Authenticator(
       secret === null ? null : cipherFromSecretLine(secret),
-      (line) => complaints.push(line),
+      ({ reason }) => complaints.push(reason),
     ),
     listen: { host: "0.0.0.0", port: 0 },
     controlPort: 0,
