@@ -114,7 +114,7 @@ testWith("POSIX files")("a program's snapshot must be a regular file", async () 
   await directory.close();
 });
 
-testWith("POSIX files")("a snapshot is private, whoever writes it", async () => {
+testWith("POSIX files")("a snapshot is private, from any writer", async () => {
   using folder = new TemporaryFolder();
   const directory = createDirectory(String(folder));
   const path = directory.newSnapshotPath();
