@@ -94,13 +94,16 @@ export function checkFencing({ events }: RingHistory): RingViolation | null {
  * Checks that sequence numbers are consecutive within each epoch. A second token would break the
  * sequence.
  */
-export function checkOneToken({ events }: RingHistory): RingViolation | null {
+export function checkOneToken({ events, stateLosses = [] }: RingHistory): RingViolation | null {
   const firstArrivalByEpoch = new Map<number, TokenArrived>();
   const lastArrivalByEpoch = new Map<number, TokenArrived>();
   for (const event of events) {
     if (event.event !== "arrived") continue;
     const previous = lastArrivalByEpoch.get(event.epoch);
-    if (previous !== undefined && event.sequence !== previous.sequence + 1) {
+    const isConsecutive = previous === undefined || event.sequence === previous.sequence + 1;
+    const isReusedEpoch = !isConsecutive &&
+      stateLosses.some((at) => firstArrivalByEpoch.get(event.epoch)!.at <= at && at <= event.at);
+    if (!isConsecutive && !isReusedEpoch) {
       const witness =
         `in epoch ${event.epoch} token ${event.sequence} arrived at node ${event.node} at ` +
         `${formatTime(event.at)}, after token ${previous.sequence} had arrived at node ` +
@@ -108,7 +111,7 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
         describeDuplicateToken(event, firstArrivalByEpoch.get(event.epoch)!);
       return { property: "one-token", ...findingAt(event, witness) };
     }
-    if (previous === undefined) firstArrivalByEpoch.set(event.epoch, event);
+    if (previous === undefined || isReusedEpoch) firstArrivalByEpoch.set(event.epoch, event);
     lastArrivalByEpoch.set(event.epoch, event);
   }
   return null;

@@ -54,7 +54,7 @@ function findSlowRecovery(
  */
 function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory): Finding | null {
   if (campaigns === undefined) return null;
-  const { processes, backoffMs, skippedEpochs = 0 } = campaigns;
+  const { processes, backoffMs } = campaigns;
   let epoch = 0;
   let tokensCreated = 0;
   for (const event of events) {
@@ -62,7 +62,7 @@ function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory
     epoch = event.epoch;
     tokensCreated++;
     // The sender and the receiver of a superseded token may start an election without backing off.
-    const maxEpoch = skippedEpochs + 2 * tokensCreated + processes + nodes * event.at / backoffMs;
+    const maxEpoch = 2 * tokensCreated + processes + nodes * event.at / backoffMs;
     if (epoch <= maxEpoch) continue;
     const witness =
       `a token of epoch ${epoch} arrived at node ${event.node} at ${formatTime(event.at)}, but ` +

@@ -46,7 +46,7 @@ export async function createConnector(
       explainBinding({ listen: options.listen, listed: machines[self]!.address }, bound, terminal);
     },
     onEvent: (event) => {
-      if (event.type === "warning" && !event.isHarmless) warn(event.reason);
+      if (event.type === "warning") warn(event.reason);
     },
   });
 }

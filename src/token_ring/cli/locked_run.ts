@@ -205,7 +205,6 @@ export class LockedRun {
       refused: (reason) => {
         if (!this.#isStarted) resolve({ type: "failed", reason, code: 1 });
       },
-      warning: warn,
       busy: (holder, fence) => {
         if (this.#isStarted) return;
         if (isTry) return resolve({ type: "busy", holder, fence });

@@ -10,9 +10,8 @@ import { explainBinding, hintIfAlone, warnIfBoundToLoopback } from "../../cli/wa
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
-import { localNodeAddress } from "../host/ring_machines.ts";
+import { defaultLeaseMs, localNodeAddress } from "../host/ring_machines.ts";
 import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
-import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
 import {
   asUsageError,
@@ -114,7 +113,7 @@ async function openNode(
   const nodeOptions = {
     machines,
     ...position,
-    leaseMs: lease ?? DEFAULT_LEASE_MS,
+    leaseMs: lease ?? defaultLeaseMs(machines),
     startQuorum,
     idleHoldMs: pace,
     stateFile: state,
@@ -157,9 +156,7 @@ async function choosePosition(
     `Next node in the ring? [${machines[defaultNext]!.name}]`,
     (answer) => answer === "" ? defaultNext : machines.indexOf(findMachine(answer, otherMachines)),
   );
-  return chosenNext === null
-    ? null
-    : { self, next: chosenNext === defaultNext ? null : chosenNext };
+  return chosenNext === null ? null : { self, next: chosenNext };
 }
 
 /** Prints the status of the running node. Returns the exit code. */

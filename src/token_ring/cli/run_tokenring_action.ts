@@ -9,10 +9,9 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { RejectedError } from "../../net/authenticator.ts";
 import { NoHandshakeError } from "../../net/tcp_errors.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
-import { assertSupportsStartQuorum, RingClient } from "../host/ring_client.ts";
+import { RingClient } from "../host/ring_client.ts";
 import { computeRingId, localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
-import type { RingCommand, StartQuorum } from "../wire/ring_control_messages.ts";
-import { createConnector } from "./lock_connector.ts";
+import type { RingCommand } from "../wire/ring_control_messages.ts";
 import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
 import { checkNesting } from "./nested_lock.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT, nestedLockExitCode } from "./run_tokenring_lock.ts";
@@ -38,14 +37,6 @@ export async function runTokenringAction(
     authenticator: await createAuthenticator(options, terminal),
   });
   using output = new TokenringOutput(terminal, nodeAddress.node);
-  if (options.dead !== undefined) {
-    // The node's warnings would only repeat the advice to run this command.
-    const connector = await createConnector({ ...options, dead: undefined }, terminal, () => {});
-    if (await connector.endStoredWait(options.dead)) {
-      output.ok(command, "this machine no longer waits for another ring");
-      return 0;
-    }
-  }
   const refusal = command === "lock"
     ? await checkNesting(await computeRingId(machines), options.try, (text) => terminal.warn(text))
     : null;
@@ -53,7 +44,7 @@ export async function runTokenringAction(
     output.reject(command, refusal);
     return nestedLockExitCode(options);
   }
-  const checkedAddress = await checkNode(nodeAddress, command, startQuorum, options.dead);
+  const checkedAddress = await checkNode(nodeAddress, command, options.dead);
   using signals = catchSignals();
   // Closing the connection cancels a lock request.
   const client = await RingClient.connect(checkedAddress);
@@ -86,7 +77,6 @@ export async function runTokenringAction(
         waitReasonSuffix = hasQuorum ? "" : `: ${noQuorumMessage}`;
         if (!hasQuorum) terminal.warn(noQuorumMessage);
       },
-      warning: (reason) => terminal.warn(reason),
     },
     startQuorum,
     options.dead,
@@ -116,7 +106,6 @@ export async function runTokenringAction(
 async function checkNode(
   nodeAddress: RingNodeAddress,
   command: RingCommand,
-  startQuorum: StartQuorum | undefined,
   deadNames: readonly string[] | undefined,
 ): Promise<RingNodeAddress> {
   const client = await RingClient.connect(nodeAddress).catch((error) => {
@@ -130,14 +119,10 @@ async function checkNode(
   });
   try {
     const status = await client.status();
-    assertSupportsStartQuorum(status, startQuorum);
     if (status.takesCommands || deadNames !== undefined) return client.nodeAddress;
     throw new Error(
-      status.isTemporary
-        ? `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a ` +
-          "permanent node first"
-        : `${nodeAddress.node} runs an earlier version of mpcomm: type '${command}' in the ` +
-          "terminal where that node runs",
+      `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a permanent ` +
+        "node first",
     );
   } finally {
     client.close();

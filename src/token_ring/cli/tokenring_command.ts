@@ -22,18 +22,17 @@ export const command: Command<ParsedTokenringOptions> = {
     "quorum, and grants nothing.",
     'The file has lines of NAME HOST:PORT (# starts a comment), or is a JSON object {"NAME": ' +
     '"HOST:PORT"}. All nodes must list the same machines, in any order, and use the same --lease.',
-    "To add, remove or move machines, restart the nodes with the new file, together or one by " +
-    "one. A node remembers its previous file, and waits until a majority of those machines runs " +
-    "with the new one; fencing numbers keep growing. Machines that are new to the ring must be " +
-    "a minority of the new file, unless they run with --start-quorum all. A node that meets " +
-    "a second ring waits for it, even if it falls silent; status shows how to end the wait.",
+    "A new ring waits for all its machines. To add, remove or move machines, restart the nodes " +
+    "with the new file, together or one by one. The ring continues once all machines of the new " +
+    "file run with it, if they include a majority of the previous one. A node that waits says " +
+    "for whom, and how to start without them.",
     "Commands, one per line: start (create the token if it doesn't exist yet; once, at any " +
     "node), lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the " +
     "token on and leave the ring. When a script's input on stdin ends, the node keeps running " +
     "until it is stopped.",
     "start, lock, unlock and status also work as an ACTION, which is sent to the node running on " +
-    "this machine, and uses its lease. lock returns once the node has the lock; the node keeps " +
-    "it until unlock.",
+    "this machine, and uses its lease. lock only works in a terminal. It returns once the node " +
+    "has the lock, and the node keeps it until unlock.",
     "lock -- COMMAND waits for the lock, and runs a command while holding it. If a node with the " +
     "given name runs on this machine, the command uses it; otherwise it becomes that node, which " +
     "stays in the background while another node holds or awaits the lock. The command can't take " +
@@ -48,21 +47,21 @@ export const command: Command<ParsedTokenringOptions> = {
   ],
   parser,
   examples: {
-    "tokenring ada --start-quorum all":
+    "tokenring ada":
       "as ada of machines.txt or peers.json; type 'start', then 'lock'",
     "tokenring ada status": "ask the running node, from another terminal",
-    "tokenring ada --start-quorum all lock --timeout 10s -- make deploy":
+    "tokenring ada lock --timeout 10s -- make deploy":
       "only one of the machines deploys at a time",
     "tokenring ada unlock": "make the running node release the lock",
-    "tokenring ada --machines m.txt --start --start-quorum all --json":
+    "tokenring ada --machines m.txt --start --json":
       "a node for a program, or to run in the background",
   },
   shortHelp: {
     exampleCount: 3,
     description: [
       "Only the node that holds the token can have the lock, even through crashes and " +
-      "partitions. The machines file has a line of NAME HOST:PORT for each node, and a majority " +
-      "of them must be running.",
+      "partitions. The machines file has a line of NAME HOST:PORT for each node, and a new ring " +
+      "waits for all of them. From then on, a majority must be running.",
       "Commands: start (create the token; once, at any node), lock, unlock, status, help, quit.",
     ],
     options: ["NAME", "ACTION", "--machines", "--next", "--start", "--pace", "--try", "--timeout"],
@@ -99,7 +98,7 @@ export const command: Command<ParsedTokenringOptions> = {
       throw new UsageError(`--metrics: can't be used with ${action}, only for a node`);
     }
     if ((action ?? "start") !== "start" && command.length === 0 && options.dead !== undefined) {
-      throw new UsageError(`--dead: can't be used with ${action}; restart the node with it`);
+      throw new UsageError(`--dead: can't be used with ${action}, only with start`);
     }
     if (command.length > 0 && json) {
       throw new UsageError(
@@ -122,6 +121,12 @@ export const command: Command<ParsedTokenringOptions> = {
     if (options.command.length > 0) {
       refuseOnWindows("tokenring lock -- COMMAND");
       return await (await import("./run_tokenring_lock.ts")).runTokenringLock(options, terminal);
+    }
+    if (action === "lock" && !(terminal.isStdinTerminal && terminal.isStdoutTerminal)) {
+      throw new UsageError(
+        "lock without a command only works in a terminal, because a script wouldn't notice if the " +
+          "lock were lost. Use: mpcomm tokenring NAME lock -- COMMAND",
+      );
     }
     if (action === "start" || action === "lock" || action === "unlock") {
       return await (await import("./run_tokenring_action.ts")).runTokenringAction(

@@ -22,7 +22,7 @@ import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { DEFAULT_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../protocol/messages.ts";
+import { DEFAULT_LEASE_MS, LOOPBACK_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../protocol/messages.ts";
 import { START_QUORUMS } from "../wire/ring_control_messages.ts";
 import { ACTIONS, type RawArguments, type TokenringArguments } from "./tokenring_arguments.ts";
 
@@ -82,9 +82,9 @@ export const parser = merge(
     startQuorum: maybe(
       "--start-quorum",
       word({ metavar: "QUORUM", noun: "start quorum", keywords: START_QUORUMS }),
-      "The machines that a ring's very first token needs: majority or all. Use all on real " +
-        "machines, so that new ones can't start a second ring while the old ones are unreachable " +
-        "(default: majority; with an ACTION, the node's)",
+      "The machines that a new or changed ring waits for: all, or a majority. With majority, " +
+        "two nodes may hold the lock if the absent machines run with another file " +
+        "(default: all; with an ACTION, the node's)",
     ),
     pace: defaulted(
       "--pace",
@@ -97,7 +97,8 @@ export const parser = merge(
       duration({ minMs: MIN_LEASE_MS, maxMs: MAX_LEASE_MS }),
       "How long a lease lasts unless it is extended. A longer one tolerates longer pauses, " +
         "but makes the others wait longer after the holder crashes " +
-        `(default: ${formatDuration(DEFAULT_LEASE_MS)}; with an ACTION, the node's)`,
+        `(default: ${formatDuration(DEFAULT_LEASE_MS)}, or ${formatDuration(LOOPBACK_LEASE_MS)} if ` +
+        "all addresses are loopback; with an ACTION, the node's)",
     ),
     state: maybe(
       "--state",
@@ -109,8 +110,8 @@ export const parser = merge(
       "--dead",
       names(),
       "After the machines file changes: don't wait for these machines, which it no longer lists " +
-        "at the same address. With the action start: don't wait for these machines of another " +
-        "ring. If they are still running, two nodes may hold the lock at the same time",
+        "at the same address. If they are still running, two nodes may hold the lock at the same " +
+        "time",
     ),
     try: toggle(["--try"], "With lock: don't wait if the lock is taken"),
     timeout: maybe(

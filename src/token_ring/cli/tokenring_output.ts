@@ -75,7 +75,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
         this.event({ event: "warning", reason: event.reason });
         if (event.isStartWait && this.showsText) {
           this.notice(event.reason.replace(/^./, (letter) => letter.toUpperCase()));
-        } else if (!event.isHarmless) this.terminal.warn(event.reason);
+        } else this.terminal.warn(event.reason);
     }
   }
 
@@ -166,16 +166,14 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.#sampledCount = null;
     if (hasQuorum && this.#printedCount !== null) this.notice("Enough nodes answer now");
     this.#printedCount = null;
-    // A wait for a list change or for the start quorum has its own warning.
+    // A wait for a start of the ring has its own warning.
     if (!hasQuorum && waitReason === undefined) this.#printTooFew(reachableCount, machineCount);
   }
 
   #printTooFew(reachableCount: number, machineCount: number): void {
     this.#printedCount = reachableCount;
     const needed = majoritySize(machineCount);
-    const mayShorten = reachableCount > 1 && !this.#hasSeenRing;
-    const remedy = `start ${Math.max(1, needed - reachableCount)} more` +
-      (mayShorten ? ", or shorten the machines file and restart all nodes" : "");
+    const remedy = `start ${Math.max(1, needed - reachableCount)} more`;
     // Here, nodes are absent because the user starts and stops them one by one.
     const isExpected = isOnOneHost(this.#machines) || this.interactive || !this.#hasSeenRing;
     if (isExpected && this.showsText) {

@@ -174,11 +174,6 @@ export class TokenringSession implements LockListener, CommandHandler {
     this.lost(reason);
   }
 
-  warning(reason: string): void {
-    // The node's own warning event reports this in the local terminal.
-    this.#requester?.warning?.(reason);
-  }
-
   busy(holder: string, fence: number): void {
     this.output.busy(holder, fence);
     this.#requester?.busy(holder, fence);

@@ -71,8 +71,6 @@ export interface RingBounds {
   readonly campaigns?: {
     readonly processes: number;
     readonly backoffMs: Millis;
-    /** How many epochs may be skipped because of dead machines; 0 by default. */
-    readonly skippedEpochs?: number;
   };
 }
 
@@ -136,6 +134,8 @@ export interface RingHistory {
   /** Whether the token may skip a node whose request the owner hasn't learned of yet. */
   readonly skipsIdleMembers: boolean;
   readonly bounds: RingBounds;
+  /** When so many state files were lost that the ring may have forgotten its latest epochs. */
+  readonly stateLosses?: readonly Millis[];
   readonly killedJobs: readonly KilledJob[];
   /** The crashes whose recovery time can be checked. */
   readonly crashes: readonly HolderCrash[];

@@ -92,12 +92,6 @@ export class LockRequests {
     }
   }
 
-  notifyWarning(reason: string): void {
-    for (const { listener } of this.#entries.values()) {
-      this.#callbacks.add(() => listener.warning?.(reason));
-    }
-  }
-
   notifyQuorum(
     hasQuorum: boolean,
     reachableCount: number,

@@ -15,6 +15,7 @@ export class PeerActivity {
   readonly #timeoutMs: Millis;
   readonly #heardAt: Millis[];
   readonly #mismatches = new Map<ProcessId, { readonly config: RingConfig; readonly at: Millis }>();
+  #otherVersion: { readonly reason: string; readonly at: Millis } | null = null;
 
   constructor(config: RingConfig) {
     this.#config = config;
@@ -34,13 +35,20 @@ export class PeerActivity {
     this.#mismatches.set(node, { config, at: now });
   }
 
+  recordOtherVersion(reason: string, now: Millis): void {
+    this.#otherVersion = { reason, at: now };
+  }
+
   /** Returns whether the machine has recently sent a message as a node of this ring. */
   isActive(node: ProcessId, now: Millis): boolean {
     return now < this.#heardAt[node]! + this.#timeoutMs;
   }
 
-  /** Describes a listed machine that is running with another list or lease, if there is one. */
+  /** Describes a listed machine that is running with another version, list or lease, if any. */
   describeMismatch(now: Millis): string | undefined {
+    if (this.#otherVersion !== null && now < this.#otherVersion.at + this.#timeoutMs) {
+      return this.#otherVersion.reason;
+    }
     for (const [node, { config, at }] of this.#mismatches) {
       if (this.isActive(node, now) || now >= at + this.#timeoutMs) continue;
       const { name } = this.#config.machines[node]!;

@@ -11,14 +11,11 @@ import { identifyServer } from "../../net/identify_server.ts";
 import { HandshakeTimeoutError, NoHandshakeError } from "../../net/tcp_errors.ts";
 import { pause } from "../../os/pause.ts";
 import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
-import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
-import type { VoteFileContents } from "../protocol/state_file.ts";
 import type { LingerOptions } from "./lingering_node.ts";
-import { assertSupportsStartQuorum, NoReplyError, RingClient } from "./ring_client.ts";
+import { NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
-import { computeRingId, identifyRing, isAddressInUse, localNodeAddress } from "./ring_machines.ts";
+import { computeRingId, defaultLeaseMs, identifyRing, isAddressInUse, localNodeAddress, toMachineLines } from "./ring_machines.ts";
 import { readLastVoteFile } from "./ring_vote_file.ts";
-import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /**
  * How many times to retry while the node's port is taken but nothing accepts a connection, as when
@@ -31,9 +28,6 @@ const RETRY_DELAY_MS: Millis = 50;
 /** How long the other process has to confirm the release of the lock. */
 const UNLOCK_TIMEOUT_MS: Millis = 1000;
 
-/** How long a wait may outlast the lease of a ring whose machines were declared dead. */
-const DEAD_TIMEOUT_MS: Millis = 3000;
-
 /** A connection to a node, or a temporary node. */
 export interface RingAccess extends LockProvider {
   readonly leaseMs: Millis;
@@ -41,26 +35,25 @@ export interface RingAccess extends LockProvider {
   leave(handle: LockHandle | null): Promise<void>;
 }
 
-/** Without `leaseMs` or `startQuorum`, the node's own setting applies. */
+/** Without `leaseMs`, the node's own setting applies. */
 export interface RingConnectorOptions extends Omit<LingerOptions, "leaseMs"> {
   readonly leaseMs: Millis | undefined;
 }
 
-type NodeSettings = Pick<TokenRingHostOptions, "leaseMs" | "startQuorum">;
-
 /**
- * Connects to the local node, or stands in for it with its settings. These come from the node while
- * it runs, and otherwise from its state file. The file may be missing or outdated, so a temporary
+ * Connects to the local node, or stands in for it with its lease. That comes from the node while it
+ * runs, and otherwise from its state file. The file may be missing or outdated, so a temporary
  * node without a quorum also restarts with the lease of the other machines.
  */
 export class RingConnector {
   readonly #options: RingConnectorOptions;
-  /** The settings learned from a running node, which take precedence over the state file. */
-  #learnedSettings: NodeSettings | null = null;
-  readonly #leaseAdoption = new LeaseAdoption();
+  /** The lease learned from a running node, which takes precedence over the state file. */
+  #learnedLeaseMs: Millis | null = null;
+  readonly #leaseAdoption: LeaseAdoption;
 
   constructor(options: RingConnectorOptions) {
     this.#options = options;
+    this.#leaseAdoption = new LeaseAdoption(defaultLeaseMs(options.machines));
   }
 
   computeRingId(): Promise<string> {
@@ -82,12 +75,13 @@ export class RingConnector {
   ): Promise<RingAccess | null> {
     const options = this.#options;
     for (let attempts = 1;; attempts++) {
-      const settings = await this.#findSettings();
+      const leaseMs = options.leaseMs ?? this.#learnedLeaseMs ?? await readStoredLease(options) ??
+        defaultLeaseMs(options.machines);
       try {
-        return await this.#startTemporaryNode(settings, canRequest);
+        return await this.#startTemporaryNode(leaseMs, canRequest);
       } catch (error) {
         if (!isAddressInUse(error)) throw error;
-        const address = await localNodeAddress({ ...options, ...settings });
+        const address = await localNodeAddress({ ...options, leaseMs });
         const adoptsLease = options.leaseMs === undefined;
         const client = await RingClient.connect({ ...address, adoptsLease }).catch((e: Error) => e);
         if (client instanceof RingClient) return await this.#useNode(client, onOverdue);
@@ -104,50 +98,15 @@ export class RingConnector {
     }
   }
 
-  /**
-   * Runs a node just to end the wait for other rings that its state file records. Returns false if
-   * there is no such wait, or a node is running.
-   */
-  async endStoredWait(deadNames: readonly string[]): Promise<boolean> {
-    const rivals = (await readStoredSettings(this.#options))?.lists?.rivals ?? [];
-    if (rivals.length === 0) return false;
-    const { RingNode } = await import("./ring_node.ts");
-    const settings = await this.#findSettings();
-    let node;
-    try {
-      await requireFreeAddress(this.#options);
-      node = await RingNode.open({ ...this.#options, ...settings, isTemporary: true });
-      const leaseMs = Math.max(...rivals.map(({ leaseMs }) => leaseMs));
-      await node.outwaitDead(deadNames, leaseMs + DEAD_TIMEOUT_MS);
-      return true;
-    } catch (error) {
-      if (isAddressInUse(error)) return false;
-      throw error;
-    } finally {
-      await node?.leave();
-    }
-  }
-
-  async #findSettings(): Promise<NodeSettings> {
-    const { leaseMs, startQuorum } = this.#options;
-    const nodeSettings = this.#learnedSettings ?? await readStoredSettings(this.#options);
-    return {
-      leaseMs: leaseMs ?? nodeSettings?.leaseMs ?? DEFAULT_LEASE_MS,
-      startQuorum: startQuorum ?? nodeSettings?.startQuorum,
-    };
-  }
-
-  /** Asks the running node for its settings, and then connects again for the lock. */
+  /** Asks the running node for its lease, and then connects again for the lock. */
   async #useNode(
     statusClient: RingClient,
     onOverdue: (reason: string) => void,
   ): Promise<RingAccess | null> {
     const { startQuorum } = this.#options;
     try {
-      const status = await statusClient.status(onOverdue);
-      assertSupportsStartQuorum(status, startQuorum);
-      const { leaseMs } = statusClient.nodeAddress;
-      this.#learnedSettings = { leaseMs, startQuorum: status.startQuorum };
+      await statusClient.status(onOverdue);
+      this.#learnedLeaseMs = statusClient.nodeAddress.leaseMs;
     } catch (error) {
       if (error instanceof NoReplyError) return null;
       throw error;
@@ -172,7 +131,7 @@ export class RingConnector {
    * be wrong. The node creates the token if none exists.
    */
   async #startTemporaryNode(
-    settings: NodeSettings,
+    leaseMs: Millis,
     canRequest: Promise<void>,
   ): Promise<RingAccess> {
     // Usually a node runs here already, and then the code of the protocol needn't be loaded.
@@ -182,13 +141,13 @@ export class RingConnector {
     await canRequest;
     const restart = Promise.withResolvers<void>();
     let isRestarting = false;
-    const options = { ...this.#options, ...settings, isTemporary: true };
+    const options = { ...this.#options, leaseMs, isTemporary: true };
     const node = await RingNode.open({
       ...options,
-      onOtherLease: (leaseMs, hasQuorum) => {
+      onOtherLease: (otherLeaseMs, hasQuorum) => {
         if (isRestarting || this.#options.leaseMs !== undefined) return;
-        if (!this.#leaseAdoption.tryAdopt(leaseMs, hasQuorum, settings.leaseMs)) return;
-        this.#learnedSettings = { ...settings, leaseMs };
+        if (!this.#leaseAdoption.tryAdopt(otherLeaseMs, hasQuorum, leaseMs)) return;
+        this.#learnedLeaseMs = otherLeaseMs;
         isRestarting = true;
         restart.resolve();
       },
@@ -198,7 +157,7 @@ export class RingConnector {
     });
     node.start();
     return {
-      leaseMs: settings.leaseMs,
+      leaseMs,
       lock(listener) {
         // Leaving cancels the request, so that the caller connects again.
         void restart.promise.then(() => node.handOver(() => true));
@@ -219,16 +178,17 @@ async function requireFreeAddress({ machines, self, listen }: RingConnectorOptio
   );
 }
 
-/** Returns the settings of the node's last process, or null if they are unknown. */
-async function readStoredSettings(
+/** Returns the lease of the node's last process, or null if it is unknown. */
+async function readStoredLease(
   { machines, self, listen, stateFile }: RingConnectorOptions,
-): Promise<VoteFileContents | null> {
+): Promise<Millis | null> {
   const { name: node, address } = machines[self]!;
-  const { ring, list } = await identifyRing(machines, DEFAULT_LEASE_MS);
-  const owner = { ring, list, machines, node, boundAddress: formatAddress(listen ?? address) };
+  const { ring, list } = await identifyRing(machines, defaultLeaseMs(machines));
+  const lines = toMachineLines(machines);
+  const owner = { ring, list, lines, node, boundAddress: formatAddress(listen ?? address) };
   // The client of a running node doesn't need the file, and a temporary node reports the error.
   const contents = await readLastVoteFile(owner, stateFile).catch(() => null);
-  return contents !== null && isValidLease(contents.leaseMs) ? contents : null;
+  return contents !== null && isValidLease(contents.leaseMs) ? contents.leaseMs : null;
 }
 
 /**

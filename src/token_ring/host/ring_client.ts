@@ -18,7 +18,6 @@ import {
   type StartQuorum,
 } from "../wire/ring_control_messages.ts";
 import { AwakeTimer } from "./awake_timer.ts";
-import { parseOtherLease } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import { identifyRing, type RingNodeAddress } from "./ring_machines.ts";
 
@@ -85,7 +84,7 @@ export class RingClient implements LockProvider {
     let reply = await this.#requestStatus(onOverdue);
     const { machines, adoptsLease } = this.#nodeAddress;
     const leaseMs = reply?.type === "error"
-      ? reply.leaseMs ?? parseOtherLease(reply.reason)
+      ? reply.leaseMs
       : undefined;
     if (adoptsLease && machines !== undefined && leaseMs !== undefined) {
       const { group } = await identifyRing(machines, leaseMs);
@@ -124,7 +123,7 @@ export class RingClient implements LockProvider {
    */
   async command(
     command: RingCommand,
-    listener: Pick<LockListener, "busy" | "quorum" | "warning">,
+    listener: Pick<LockListener, "busy" | "quorum">,
     startQuorum?: StartQuorum,
     deadNames?: readonly string[],
   ): Promise<
@@ -134,13 +133,11 @@ export class RingClient implements LockProvider {
       ...(deadNames ? { type: "dead", names: deadNames } : { type: "command", command }),
       ...requestTarget(this.#nodeAddress),
       startQuorum,
-      takesWarnings: true,
     });
     for (;;) {
       const reply = await nextReply(this.#connection, this.#nodeAddress);
       if (reply === null) throw noReplyError(this.#connection, this.#nodeAddress);
       if (reply.type === "busy") listener.busy(reply.holder, reply.fence);
-      else if (reply.type === "warning") listener.warning?.(reply.reason);
       else if (reply.type === "quorum") {
         listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       } else if (reply.type === "done") {
@@ -167,18 +164,6 @@ export class RingClient implements LockProvider {
   close(): void {
     this.#connection.close();
   }
-}
-
-/** @throws {Error} if the node would ignore the start quorum, and might create the first token. */
-export function assertSupportsStartQuorum(
-  status: RingNodeStatus,
-  startQuorum: StartQuorum | undefined,
-): void {
-  if (startQuorum !== "all" || status.startQuorum !== undefined || status.epoch > 0) return;
-  throw new Error(
-    `${status.node} runs an earlier version of mpcomm, which doesn't support --start-quorum all, ` +
-      "and it hasn't seen a token yet: restart it with this version",
-  );
 }
 
 function openConnection({ address, authenticator }: RingNodeAddress): Promise<TcpConnection> {
@@ -256,7 +241,6 @@ class RemoteLock implements LockHandle {
       type: "lock",
       ...requestTarget(address),
       startQuorum,
-      takesWarnings: true,
       sentAt: performance.now(),
     });
     this.#heartbeatTimer = setInterval(
@@ -302,8 +286,6 @@ class RemoteLock implements LockHandle {
         return listener?.busy(reply.holder, reply.fence);
       case "quorum":
         return listener?.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
-      case "warning":
-        return listener?.warning?.(reply.reason);
       case "error":
         return this.#refuse(reply.reason);
       case "lost":

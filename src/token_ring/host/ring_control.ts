@@ -96,7 +96,7 @@ export class RingControl {
     } else if (request.type === "lock") await this.#serveLock(connection, request);
     else if (request.type === "command") await this.#serveCommand(connection, request);
     else if (request.type === "dead") {
-      if (request.startQuorum === "all") this.#node.requireStartQuorum();
+      if (request.startQuorum === "majority") this.#node.allowMajorityStart();
       await connection.send(this.#node.declareDead(request.names));
     }
   }
@@ -130,10 +130,9 @@ export class RingControl {
       connection,
       this.#leaseMs,
       request.sentAt,
-      request.takesWarnings,
     );
     this.#sessions.add(session);
-    if (request.startQuorum === "all") this.#node.requireStartQuorum();
+    if (request.startQuorum === "majority") this.#node.allowMajorityStart();
     this.#node.start(); // A client has no prompt at which to type `start`.
     session.start(this.#node);
     for (;;) {
@@ -148,8 +147,8 @@ export class RingControl {
 
   /** Forwards a command from another process to the node's session. */
   async #serveCommand(connection: TcpConnection, request: RingCommandRequest): Promise<void> {
-    const { command, takesWarnings } = request;
-    if (request.startQuorum === "all") this.#node.requireStartQuorum();
+    const { command } = request;
+    if (request.startQuorum === "majority") this.#node.allowMajorityStart();
     const finalReply = Promise.withResolvers<RingReply>();
     const repeatField = command === "lock" && { willRepeat: true };
     const cancel = this.#node.commandHandler?.execute(command, {
@@ -158,9 +157,6 @@ export class RingControl {
       refused: (reason) => finalReply.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
       quorum: (...quorum) => void connection.send(quorumReply(...quorum)),
-      warning: (reason) => {
-        if (takesWarnings) void connection.send({ type: "warning", reason });
-      },
     });
     if (cancel === undefined) {
       finalReply.resolve({ type: "error", reason: "this node doesn't accept commands" });
@@ -248,7 +244,6 @@ function isLocal({ remote, local }: TcpConnection): boolean {
 export class RingControlSession implements LockListener {
   readonly #connection: TcpConnection;
   readonly #lease: ClientLease;
-  readonly #takesWarnings: boolean;
   /** Null once the request has ended. */
   #handle: LockHandle | null = null;
   #delayedRelease: Promise<void> | undefined;
@@ -258,11 +253,9 @@ export class RingControlSession implements LockListener {
     connection: TcpConnection,
     leaseMs: Millis,
     sentAt: Millis,
-    takesWarnings = false,
   ) {
     this.#connection = connection;
     this.#lease = new ClientLease(leaseMs, sentAt, performance.now());
-    this.#takesWarnings = takesWarnings;
   }
 
   /** Requests the lock. */
@@ -322,10 +315,6 @@ export class RingControlSession implements LockListener {
     this.#send({ type: "error", reason });
     this.#handle = null;
     this.#finished.resolve();
-  }
-
-  warning(reason: string): void {
-    if (this.#takesWarnings) this.#send({ type: "warning", reason });
   }
 
   busy(holder: string, fence: number): void {

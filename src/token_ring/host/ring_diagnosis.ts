@@ -6,59 +6,47 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { UdpMonitor } from "../../net/udp_monitor.ts";
 import { commandLine } from "../../os/shell_quote.ts";
-import { formatNames, type MachineListTranslator } from "../protocol/machine_list_translator.ts";
+import type { RingView } from "../protocol/messages.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
+import { findOverruledMembers } from "../protocol/ring_view.ts";
+import { lineAddress, lineName, type Lines } from "../protocol/state_file.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import { MAX_REASON_LENGTH } from "../wire/ring_control_messages.ts";
 import { PeerActivity } from "./peer_activity.ts";
 import { nodeNames } from "./ring_machines.ts";
-import type { RingVoteFile } from "./ring_vote_file.ts";
 
 /**
  * What can keep a node from granting the lock even if a majority is running: nobody has started the
- * ring, the first token needs all machines, or the machines file is being changed.
+ * ring, the first token needs all machines, or the ring must start again, as after a change of
+ * the machines file.
  */
 export const BLOCK_REASONS = ["unstarted", "start_quorum", "list_change"] as const;
 
 export type BlockReason = (typeof BLOCK_REASONS)[number];
 
-/**
- * A wait for a list change or the start quorum is reported once the reason for the wait has been
- * the same for this long.
- */
+/** A wait for a start is reported once its reason has been the same for this long. */
 const WAIT_WARNING_DELAY_MS: Millis = 1000;
+
+const MAX_NAMES_IN_MESSAGE = 5;
 
 interface DiagnosisOptions extends RingConfig {
   readonly self: ProcessId;
-  readonly deadNames?: readonly string[] | undefined;
   readonly clientArgs?: readonly string[];
-}
-
-/** The parts of the node that the diagnosis reads. */
-interface DiagnosisSources {
-  readonly ring: TokenRing;
-  readonly voteFile: RingVoteFile;
-  readonly translator: MachineListTranslator;
-  readonly udpMonitor: UdpMonitor;
 }
 
 export class RingDiagnosis {
   readonly #options: DiagnosisOptions;
   readonly #ring: TokenRing;
-  readonly #voteFile: RingVoteFile;
-  readonly #translator: MachineListTranslator;
   readonly #udpMonitor: UdpMonitor;
   readonly activity: PeerActivity;
-  /** The current wait for a list change or the start quorum, and whether it has been reported. */
+  /** The current wait for a start, and whether it has been reported. */
   #wait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
 
-  constructor(options: DiagnosisOptions, sources: DiagnosisSources) {
+  constructor(options: DiagnosisOptions, ring: TokenRing, udpMonitor: UdpMonitor) {
     this.#options = options;
-    this.#ring = sources.ring;
-    this.#voteFile = sources.voteFile;
-    this.#translator = sources.translator;
-    this.#udpMonitor = sources.udpMonitor;
+    this.#ring = ring;
+    this.#udpMonitor = udpMonitor;
     this.activity = new PeerActivity(options);
   }
 
@@ -68,6 +56,10 @@ export class RingDiagnosis {
     const { hasQuorum, view, owner, fence } = this.#ring.status;
     const now = performance.now();
     const isActive = (node: ProcessId) => node === self || this.activity.isActive(node, now);
+    const { listWait } = this.#ring;
+    if (listWait?.reason === "machines") {
+      return [...machines.keys()].filter((node) => !listWait.missing.includes(node));
+    }
     const members = view.members.map(({ node }) => node);
     // A node outside a working ring exchanges messages with all machines. Inside one, only the
     // token's owner does, and the others rely on its view unless the lock is held.
@@ -101,38 +93,91 @@ export class RingDiagnosis {
   }
 
   get blockReason(): BlockReason | null {
-    if (this.#ring.listWait !== null) return "list_change";
-    if (!this.#ring.isStarted) return "unstarted";
-    return this.#ring.startWait.length > 0 ? "start_quorum" : null;
+    if (this.#ring.listWait === null) return null;
+    if (this.#ring.isChangingList) return "list_change";
+    return this.#ring.isStarted ? "start_quorum" : "unstarted";
   }
 
+  /** Describes what the start of the ring waits for, and what ends the wait. */
   get waitDescription(): string | undefined {
-    const { listWait, startWait } = this.#ring;
-    if (listWait?.reason === "other-list") {
-      const dead = listWait.missing.map((id) => this.#translator.nameOf(id)).join(",");
-      const args = ["start", ...this.#options.clientArgs ?? [], "--dead", dead];
-      const text = `${this.#translator.describeWait(listWait)}. If they have stopped for good, ` +
-        `and aren't just unreachable, run: mpcomm tokenring ${commandLine(args)}`;
-      return text.slice(0, MAX_REASON_LENGTH);
+    return this.#describeWait()?.slice(0, MAX_REASON_LENGTH);
+  }
+
+  #describeWait(): string | undefined {
+    const wait = this.#ring.listWait;
+    switch (wait?.reason) {
+      case undefined:
+        return undefined;
+      case "machines":
+        return this.#describeMissing(wait.missing);
+      case "previous-list":
+        return this.#describeRemaining(wait.remaining);
+      case "other-nodes":
+        return "machines of an earlier machines file could still grant the lock: see the status of " +
+          formatNames(nodeNames(this.#options.machines, wait.nodes));
+      case "confirmation":
+        return this.#ring.isChangingList
+          ? "the machines file has changed, or a state file is new: waiting for earlier leases to " +
+            "expire"
+          : undefined;
     }
-    if (listWait !== null) {
-      const text = this.#translator.describeWait(listWait, this.#options.deadNames);
-      return text.slice(0, MAX_REASON_LENGTH);
+  }
+
+  #describeMissing(missing: readonly ProcessId[]): string {
+    const { machines } = this.#options;
+    const presentCount = machines.length - missing.length;
+    const wait = `waiting for ${formatNames(nodeNames(machines, missing))} ` +
+      `(${presentCount} of ${machines.length} are here). To start without them, remove them from ` +
+      "the machines file and restart the nodes";
+    if (this.#ring.isChangingList) {
+      return `a changed machines file or a new state file needs all machines: ${wait}`;
     }
-    if (startWait.length === 0) return undefined;
-    const names = formatNames(nodeNames(this.#options.machines, startWait));
-    // A node that has been in the ring without ever voting has no proof that there was a token.
-    return this.#voteFile.lists.isUsed
-      ? `no token is known (--start-quorum all): waiting for ${names}, or any node that knows of one`
-      : `the ring's first token needs all machines (--start-quorum all): waiting for ${names}`;
+    const alternative = presentCount < majoritySize(machines.length)
+      ? ""
+      : `. Or, if they aren't in another ring, run: ${this.#startCommand("--start-quorum", "majority")}`;
+    return `the ring's first token needs all machines: ${wait}${alternative}`;
+  }
+
+  #describeRemaining(remaining: Lines): string {
+    const machines = remaining.map((line) => `${lineName(line)} at ${lineAddress(line)}`);
+    const names = [...new Set(remaining.map(lineName))].join(",");
+    return `${formatNames(machines)} could still grant the lock with an earlier machines file. ` +
+      "If they have stopped for good, and aren't just unreachable, run: " +
+      this.#startCommand("--dead", names);
+  }
+
+  #startCommand(...args: string[]): string {
+    return `mpcomm tokenring ${commandLine(["start", ...this.#options.clientArgs ?? [], ...args])}`;
+  }
+
+  /** Returns a warning about names in `--dead` that have no effect, or null. */
+  describeIgnoredDeadNames(deadNames: readonly string[]): string | null {
+    const removedNames = [...new Set(this.#ring.removedLines.map(lineName))];
+    const ignoredNames = deadNames.filter((name) => !removedNames.includes(name));
+    if (ignoredNames.length === 0) return null;
+    return `--dead has no effect for ${formatNames(ignoredNames)}: ` +
+      (removedNames.length === 0
+        ? "this node isn't waiting for any removed machine"
+        : `the machines that were removed or moved are ${formatNames(removedNames)}`);
+  }
+
+  /** Returns a warning if the successors that the members chose don't form one ring, or null. */
+  describeOverruledSuccessors({ members }: RingView): string | null {
+    const name = (node: ProcessId) => this.#options.machines[node]!.name;
+    const links = findOverruledMembers(members)
+      .map(({ node, next }) => `from ${name(node)} to ${name(next!)}`);
+    if (links.length === 0) return null;
+    return "the chosen next nodes don't form one ring, so the token doesn't go " +
+      `${formatNames(links)}. To change that, restart a node with another --next`;
   }
 
   /** Why the node can't take part in the ring, if more is known than that too few machines reply. */
   get obstacle(): string | undefined {
     const wait = this.waitDescription;
-    if (this.#ring.listWait !== null || this.#ring.status.hasQuorum) return wait;
+    const reason = this.#ring.listWait?.reason ?? "machines";
+    if (reason !== "machines" || this.#ring.status.hasQuorum) return wait;
     const cause = this.activity.describeMismatch(performance.now()) ?? this.#udpMonitor.warning;
-    const text = wait !== undefined && cause !== undefined ? `${wait}; ${cause}` : wait ?? cause;
+    const text = wait !== undefined && cause !== undefined ? `${cause}; ${wait}` : wait ?? cause;
     return text?.slice(0, MAX_REASON_LENGTH);
   }
 
@@ -147,4 +192,11 @@ export class RingDiagnosis {
     wait.isReported = true;
     return wait.text;
   }
+}
+
+/** Lists the first few names, and counts the rest. */
+function formatNames(names: readonly string[]): string {
+  const omittedCount = names.length - MAX_NAMES_IN_MESSAGE;
+  return names.slice(0, MAX_NAMES_IN_MESSAGE).join(", ") +
+    (omittedCount > 0 ? ` and ${omittedCount} more` : "");
 }

@@ -1,8 +1,7 @@
 /** Describes the differences between two ring configurations. */
 
 import { formatAddress } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
-import { formatDuration, parseDuration } from "../../os/parse_quantity.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import { canonicalize } from "./ring_machines.ts";
 
@@ -42,12 +41,6 @@ export function describeDifferences(theirs: RingConfig, ours: RingConfig): strin
     "wrong one, then start them with the same file as the rest";
   return differences.slice(0, MAX_LISTED_DIFFERENCES).join("; ") +
     (omittedCount > 0 ? `; and ${omittedCount} more` : "") + remedy;
-}
-
-/** Extracts the lease from the refusal of a node whose release reports it only in this text. */
-export function parseOtherLease(refusal: string): Millis | undefined {
-  const lease = /: its --lease is (\d+(?:\.\d+)?(?:ms|s|m)), not /.exec(refusal)?.[1];
-  return lease === undefined ? undefined : parseDuration(lease);
 }
 
 function addressesByName({ machines }: RingConfig): Map<string, string> {

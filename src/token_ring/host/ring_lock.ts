@@ -20,8 +20,6 @@ export interface LockListener {
   lost(reason: string): void;
   /** The request was refused, and a retry wouldn't help. This is the last event. */
   refused(reason: string): void;
-  /** A message for the user, which doesn't end the request. */
-  warning?(reason: string): void;
   /** Another request holds the lock. Repeated periodically. */
   busy(holder: string, fence: number): void;
   /**
@@ -36,7 +34,7 @@ export interface LockListener {
 }
 
 /** Receives the events of a command from another process. */
-export interface CommandListener extends Pick<LockListener, "busy" | "quorum" | "warning"> {
+export interface CommandListener extends Pick<LockListener, "busy" | "quorum"> {
   /** The command has completed; `fence` is set if a lock was granted. This is the last event. */
   done(summary: string, fence: number | null): void;
   /** The command was refused or cancelled. This is the last event. */

@@ -3,14 +3,14 @@
  * addresses.
  */
 
-import { type Address, formatAddress, unmapHost } from "../../base/address.ts";
+import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { AddressBook } from "../../net/address_book.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { listedListenAddress, localAddressOf } from "../../net/bind.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
-import { DEFAULT_LEASE_MS } from "../protocol/messages.ts";
+import { DEFAULT_LEASE_MS, LOOPBACK_LEASE_MS } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
 
 /** The IDs of a machine list and of the ring that it forms. */
@@ -45,6 +45,12 @@ export function isOnOneHost(machines: readonly RingMachine[]): boolean {
   return new Set(canonicalize(machines).map(({ address }) => address.host)).size === 1;
 }
 
+/** Returns the default lease, which depends only on the file, so that all nodes agree on it. */
+export function defaultLeaseMs(machines: readonly RingMachine[]): Millis {
+  const isLocal = canonicalize(machines).every(({ address }) => isLoopback(address.host));
+  return isLocal ? LOOPBACK_LEASE_MS : DEFAULT_LEASE_MS;
+}
+
 /** Returns the `ring` of a {@linkcode RingIdentity}. */
 export async function computeRingId(machines: readonly RingMachine[]): Promise<string> {
   return formatId(await hashMachines(canonicalize(machines)));
@@ -53,13 +59,6 @@ export async function computeRingId(machines: readonly RingMachine[]): Promise<s
 /** Returns the machines as canonical `NAME HOST:PORT` lines, sorted by name. */
 export function toMachineLines(machines: readonly RingMachine[]): string[] {
   return canonicalize(machines).map(({ name, address }) => `${name} ${formatAddress(address)}`);
-}
-
-/** Adds the canonical lines of a node's machines, which is how the protocol knows them. */
-export function withLines<Node extends { readonly machines: readonly RingMachine[] }>(
-  node: Node,
-): Node & { readonly lines: readonly string[] } {
-  return { ...node, lines: toMachineLines(node.machines) };
 }
 
 function hashMachines(machines: readonly RingMachine[]): Promise<Uint8Array<ArrayBuffer>> {
@@ -124,7 +123,7 @@ export async function localNodeAddress(
 ): Promise<RingNodeAddress> {
   const { name: node, address: listedAddress } = machines[self]!;
   const address = await localAddressOf(listedListenAddress(listedAddress, listen));
-  const leaseMs = givenLeaseMs ?? DEFAULT_LEASE_MS;
+  const leaseMs = givenLeaseMs ?? defaultLeaseMs(machines);
   const adoptsLease = givenLeaseMs === undefined;
   const { group } = await identifyRing(machines, leaseMs);
   return { node, address, group, machines, leaseMs, adoptsLease, authenticator };
@@ -174,27 +173,14 @@ export class RingDestinations {
 
   /** Returns a node's addresses; empty while its host name is being resolved. */
   resolve(node: ProcessId): readonly Deno.NetAddr[] {
-    return this.#cachedAddresses[node] ?? this.resolveAddress(this.#machines[node]!.address);
-  }
-
-  /** Like `resolve`, for an address that the file needn't list. */
-  resolveAddress(address: Address): readonly Deno.NetAddr[] {
-    return this.#addressBook.find(address).addresses;
-  }
-
-  /** Returns whether a machine in the file has this address. */
-  hasAddress({ host, port }: Address): boolean {
-    return this.#machines.some(({ address }, node) =>
-      address.port === port && this.#resolvesTo(node, host)
-    );
+    return this.#cachedAddresses[node] ??
+      this.#addressBook.find(this.#machines[node]!.address).addresses;
   }
 
   /** Returns whether a machine in the file has this IP address, at any port. */
   hasHost(host: string): boolean {
-    return this.#machines.some((_, node) => this.#resolvesTo(node, host));
-  }
-
-  #resolvesTo(node: ProcessId, host: string): boolean {
-    return this.resolve(node).some(({ hostname }) => hostname === host);
+    return this.#machines.some((_, node) =>
+      this.resolve(node).some(({ hostname }) => hostname === host)
+    );
   }
 }

@@ -12,18 +12,10 @@ import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
-import { DurableState, type StoppedMachineReport } from "../protocol/durable_state.ts";
+import { currentFiles, DurableState, isOwnFile } from "../protocol/durable_state.ts";
 import { MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
-import type { VoteFileContents } from "../protocol/state_file.ts";
-import {
-  type InheritedState,
-  isSameRing,
-  mergeStateFiles,
-  mergeStateFolder,
-} from "../protocol/state_inheritance.ts";
-import { recoverList } from "./list_recovery.ts";
-import { withLines } from "./ring_machines.ts";
-import { checkVoteFileContents, type VoteFileOwner } from "./vote_file_format.ts";
+import { earlierLists, type StateOwner, type VoteFileContents } from "../protocol/state_file.ts";
+import { parseVoteFile, type VoteFileReader } from "./vote_file_format.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -34,6 +26,11 @@ const MAX_FILE_BYTES = 1024 * 1024;
  */
 const VOTE_FILE_MODE = 0o644;
 
+export interface VoteFileOwner extends StateOwner {
+  /** Keeps other processes from using the file. */
+  readonly lock?: VoteFileLock;
+}
+
 /** A problem with a state file. The message is one line and names the file. */
 export class VoteFileError extends Error {
   override name = "VoteFileError";
@@ -42,15 +39,13 @@ export class VoteFileError extends Error {
 /** The open state file of a running node. A failed write throws a `VoteFileError`. */
 export class RingVoteFile extends DurableState {
   readonly path: string;
-  readonly #uptime: typeof Deno.osUptime;
 
   /** A warning about the files that were found, if any. */
   readonly warning: string | null;
 
   /**
    * Reads or creates the file, and marks it as in use. Only one process may have it open: see
-   * `VoteFileOwner.lock`. If the file has a different machine list, that list is kept as a previous
-   * list.
+   * `VoteFileOwner.lock`.
    *
    * @throws {VoteFileError} if the file belongs to another node, is damaged, or can't be read or
    * written.
@@ -61,8 +56,7 @@ export class RingVoteFile extends DurableState {
     uptime = Deno.osUptime,
   ): Promise<RingVoteFile> {
     const storedContents = await readOwnFile(path, owner);
-    const ownFiles = storedContents === null ? [] : [await recoverList(storedContents, owner)];
-    return new RingVoteFile(path, owner, mergeStateFiles(withLines(owner), ownFiles, []), uptime);
+    return new RingVoteFile(path, owner, storedContents === null ? [] : [storedContents], uptime);
   }
 
   /**
@@ -73,25 +67,11 @@ export class RingVoteFile extends DurableState {
    * @throws {Error} if the node is still running with the other file.
    */
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
-    const storedContents = await readOwnFile(path, owner);
-    const isFirstStart = storedContents === null;
-    const ownFile = isFirstStart ? null : await recoverList(storedContents, owner);
-    const siblings = new Map(await readSiblingFiles(path));
-    for (const [otherPath, sibling] of siblings) {
-      if (sibling.node !== owner.node) continue;
-      // Older releases leave one file per list. The newest file shows which list the node last had.
-      const isNewer = isFirstStart ||
-        (sibling.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
-      if (isNewer) siblings.set(otherPath, await recoverList(sibling, owner));
-    }
-    const { replacedPaths, ...inheritedState } = mergeStateFolder(
-      withLines(owner),
-      ownFile,
-      siblings,
-    );
+    const files = await readOwnFiles(path, owner);
+    const replacedPaths = [...files.keys()].filter((otherPath) => otherPath !== path);
     using locks = new DisposableStack();
     for (const replacedPath of replacedPaths) locks.use(new VoteFileLock(replacedPath, owner.node));
-    const file = new RingVoteFile(path, owner, inheritedState, Deno.osUptime);
+    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime);
     for (const replacedPath of replacedPaths) removeQuietly(replacedPath);
     return file;
   }
@@ -99,22 +79,24 @@ export class RingVoteFile extends DurableState {
   private constructor(
     path: string,
     owner: VoteFileOwner,
-    inheritedState: InheritedState,
+    files: readonly VoteFileContents[],
     uptime: typeof Deno.osUptime,
   ) {
-    super(owner, inheritedState, {
+    super(owner, files, {
       write: (contents) => writeVoteFile(path, contents, owner.lock),
       uptimeSeconds: uptime,
     });
-    if (this.lists.previous.length > MAX_PREVIOUS_LISTS) {
+    if (earlierLists(this.listState, owner.lines).length > MAX_PREVIOUS_LISTS) {
       throw new VoteFileError(
         `${path}: more than ${MAX_PREVIOUS_LISTS} changes of the machines are unfinished; start the node ` +
           "with its last machines file, and finish that change first",
       );
     }
     this.path = path;
-    this.warning = inheritedState.warning;
-    this.#uptime = uptime;
+    this.warning = files.some(({ lines }) => lines.length === 0)
+      ? `${path} is from a ring of other machines, which it doesn't name: make sure that none of ` +
+        "that ring's nodes is still running"
+      : null;
     writeCreatingFolder(path, () => this.recordStart());
   }
 
@@ -131,28 +113,6 @@ export class RingVoteFile extends DurableState {
     );
     await pause(this.startDelayMs);
   }
-
-  /**
-   * Switches the state files of removed machines to this node's list, if the files are in the same
-   * folder and not in use. If such a machine is restarted with its old list, it then has to wait
-   * for a majority of this node's list. Returns a report for each file that this call switched.
-   *
-   * @throws {VoteFileError} if a file can't be read or written.
-   */
-  async switchStoppedMachines(): Promise<StoppedMachineReport[]> {
-    const reports: StoppedMachineReport[] = [];
-    for (const [path, contentsBeforeLock] of await readSiblingFiles(this.path)) {
-      if (!this.maySwitch(path, contentsBeforeLock)) continue;
-      using lock = VoteFileLock.tryAcquire(path);
-      if (lock === null) continue;
-      const report = this.switchFile(path, await readVoteFile(path), {
-        write: (contents) => writeVoteFile(path, contents, lock),
-        uptimeSeconds: this.#uptime,
-      });
-      if (report !== null) reports.push(report);
-    }
-    return reports;
-  }
 }
 
 /**
@@ -162,15 +122,13 @@ export class RingVoteFile extends DurableState {
  * @throws {VoteFileError} in the same cases as {@linkcode RingVoteFile.open}.
  */
 export async function readLastVoteFile(
-  owner: Pick<VoteFileOwner, "ring" | "list" | "machines" | "boundAddress" | "node">,
+  owner: Omit<StateOwner, "self" | "leaseMs">,
   stateFile: string | undefined,
 ): Promise<VoteFileContents | null> {
   const path = stateFile ?? requireDefaultVotePath(owner.list, owner.node);
   const contents = await readOwnFile(path, owner);
   if (contents !== null || stateFile !== undefined) return contents;
-  const siblings = (await readSiblingFiles(path)).map(([, sibling]) => sibling);
-  return siblings.find((file) => file.node === owner.node && isSameRing(file, withLines(owner))) ??
-    null;
+  return currentFiles([...(await readOwnFiles(path, owner)).values()])[0] ?? null;
 }
 
 function writeVoteFile(
@@ -242,7 +200,7 @@ function fileOwner(path: string): number | null {
   }
 }
 
-async function readVoteFile(path: string): Promise<VoteFileContents | null> {
+async function readVoteFile(path: string, reader: VoteFileReader): Promise<VoteFileContents | null> {
   let bytes: Uint8Array | null;
   try {
     bytes = await readBoundedFile(path, MAX_FILE_BYTES);
@@ -251,51 +209,40 @@ async function readVoteFile(path: string): Promise<VoteFileContents | null> {
     throw new VoteFileError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
   try {
-    return parseVoteFile(bytes ?? new Uint8Array());
+    return parseVoteFile(bytes ?? new Uint8Array(), reader);
   } catch {
-    // Without the file the node might vote twice, so leave the decision to the user.
+    // The path may be wrong, so leave the decision to the user.
     throw new VoteFileError(
-      `${path}: damaged, or not the state file of a token ring's node; if you remove it while ` +
-        "all nodes are stopped, fencing numbers may start again",
+      `${path}: damaged, or not the state file of a token ring's node; if you remove it, the ` +
+        "node rejoins once all machines are running",
     );
   }
-}
-
-/** @throws {SyntaxError | TypeError} if the bytes aren't a valid state file. */
-export function parseVoteFile(bytes: Uint8Array): VoteFileContents {
-  const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  return checkVoteFileContents(JSON.parse(json), "contents");
 }
 
 /** Reads a file that must belong to this node. */
 async function readOwnFile(
   path: string,
-  { node }: Pick<VoteFileOwner, "node">,
+  owner: VoteFileReader & Pick<StateOwner, "node">,
 ): Promise<VoteFileContents | null> {
-  const contents = await readVoteFile(path);
-  if (contents === null || contents.node === node) return contents;
+  const contents = await readVoteFile(path, owner);
+  if (contents === null || contents.node === owner.node) return contents;
   throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
 }
 
-/** Returns the file's modification time, or 0 if it is unknown. */
-function modifiedAt(path: string): number {
-  try {
-    return Deno.statSync(path).mtime?.getTime() ?? 0;
-  } catch {
-    return 0;
-  }
-}
-
-/** Returns the paths and contents of the other state files in the same folder. */
-async function readSiblingFiles(path: string): Promise<[string, VoteFileContents][]> {
+/** Returns the node's files in the default folder, by path. `path` is that of its current list. */
+async function readOwnFiles(
+  path: string,
+  owner: Omit<StateOwner, "self" | "leaseMs">,
+): Promise<Map<string, VoteFileContents>> {
   const folder = dirname(path);
-  const siblings: [string, VoteFileContents][] = [];
+  const ownFile = await readOwnFile(path, owner);
+  const files = new Map(ownFile === null ? [] : [[path, ownFile]]);
   try {
     for (const { name } of Deno.readDirSync(folder)) {
       if (name.startsWith(".") || !name.endsWith(".json") || name === basename(path)) continue;
       const siblingPath = join(folder, name);
-      const contents = await readVoteFile(siblingPath).catch(fallbackUnlessTransient(null));
-      if (contents !== null) siblings.push([siblingPath, contents]);
+      const contents = await readVoteFile(siblingPath, owner).catch(fallbackUnlessTransient(null));
+      if (contents !== null && isOwnFile(contents, owner)) files.set(siblingPath, contents);
     }
   } catch (error) {
     if (error instanceof VoteFileError) throw error;
@@ -303,7 +250,7 @@ async function readSiblingFiles(path: string): Promise<[string, VoteFileContents
       throw new VoteFileError(`${folder}: ${describeFileError(error)}`, { cause: error });
     }
   }
-  return siblings;
+  return files;
 }
 
 /** Removes a file whose vote has been copied. A failure is harmless. */

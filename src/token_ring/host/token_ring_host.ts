@@ -9,39 +9,26 @@ import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.t
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
-import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
-import { FIRST_TOKEN_DELAY_MS } from "../protocol/first_token_delay.ts";
-import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_layer.ts";
-import { formatNames, MachineListTranslator } from "../protocol/machine_list_translator.ts";
-import type {
-  ListQuery,
-  MachineId,
-  RingMessage,
-  RingView,
-  Rival,
-  Token,
-  Vote,
-} from "../protocol/messages.ts";
-import { QUERY_INTERVAL_MS } from "../protocol/other_rings.ts";
+import type { RingMessage, RingPhase, RingView, Token, Vote } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
+import type { ListState } from "../protocol/state_file.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig, RingMachine } from "../wire/list_datagrams.ts";
 import { ListExchange } from "../wire/list_exchange.ts";
 import type { RingNodeStatus, RingReply, StartQuorum } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
-import { ListChangeHost } from "./list_change_host.ts";
 import { LockRequests } from "./lock_requests.ts";
 import { type BlockReason, RingDiagnosis } from "./ring_diagnosis.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {
   identifyRing,
-  isOnOneHost,
   newIncarnation,
   nodeNames,
   RingDestinations,
+  toMachineLines,
 } from "./ring_machines.ts";
 import { RingTokenLink } from "./ring_token_link.ts";
 import { requireDefaultVotePath, RingVoteFile } from "./ring_vote_file.ts";
@@ -57,7 +44,7 @@ export interface TokenRingHostOptions {
   readonly next: ProcessId | null;
   /** The lease duration, which must be the same on all nodes. */
   readonly leaseMs: Millis;
-  /** @default {"majority"} */
+  /** @default {"all"} */
   readonly startQuorum?: StartQuorum | undefined;
   /** How long each node keeps the token while no other node is waiting. */
   readonly idleHoldMs: Millis;
@@ -108,11 +95,10 @@ export type RingHostEvent =
     readonly fence: number | null;
     readonly isUnknown?: boolean;
   }
-  /** A problem that doesn't stop the node. A harmless one appears only in JSON. */
+  /** A problem that doesn't stop the node. */
   | {
     readonly type: "warning";
     readonly reason: string;
-    readonly isHarmless?: boolean;
     /** Whether the node is only waiting for the others to be started. */
     readonly isStartWait?: boolean;
   };
@@ -128,6 +114,9 @@ export interface RingStats extends RingNodeStatus, DatagramCounts {
 /** How often to check whether the machine has slept. */
 const SLEEP_CHECK_INTERVAL_MS: Millis = 100;
 
+/** Bounds the memory for warnings that are printed only once. */
+const MAX_WARNINGS = 256;
+
 export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #options: TokenRingHostOptions;
   readonly #socket: DatagramSocket;
@@ -135,9 +124,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #destinations: RingDestinations;
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
-  readonly #translator: MachineListTranslator;
   readonly #fileLock: DisposableStack;
-  readonly #listChanges: ListChangeHost;
   readonly #diagnosis: RingDiagnosis;
   readonly #ring: TokenRing;
   readonly #udpMonitor: UdpMonitor;
@@ -148,6 +135,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #acks = new DelayedAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
   #startQuorum: StartQuorum;
+  readonly #warnings = new Set<string>();
   /** When the last message arrived. */
   #lastMessageAt: Millis = -Infinity;
   readonly #sleepDetector = new SleepDetector();
@@ -167,7 +155,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
    * unavailable. The cause is a `Deno.errors.AddrInUse` if another process is using the address.
    */
   static async open(options: TokenRingHostOptions): Promise<TokenRingHost> {
-    const { machines, self, leaseMs, startQuorum, stateFile } = options;
+    const { machines, self, leaseMs, stateFile } = options;
     const { name, address } = machines[self]!;
     const { ring, list, group } = await identifyRing(machines, leaseMs);
     let host: TokenRingHost | null = null;
@@ -187,26 +175,16 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       const boundAddress = formatAddress(socket.address);
       const path = stateFile ?? requireDefaultVotePath(list, name);
       const lock = fileLock.use(new VoteFileLock(path, name));
-      const owner = {
-        list,
-        ring,
-        machines,
-        boundAddress,
-        node: name,
-        self,
-        leaseMs,
-        startQuorum,
-        lock,
-      };
+      const lines = toMachineLines(machines);
+      const owner = { list, ring, lines, boundAddress, node: name, self, leaseMs, lock };
       const voteFile = stateFile === undefined
         ? await RingVoteFile.openDefault(owner, path)
         : await RingVoteFile.open(path, owner);
       const warn = (reason: string) => options.onEvent({ type: "warning", reason });
       if (voteFile.warning !== null) warn(voteFile.warning);
       await voteFile.waitForLongerLease(warn);
-      const translator = new MachineListTranslator(machines, voteFile.lists);
-      host = new this(options, group, socket, voteFile, translator, fileLock);
-      const deadNamesWarning = translator.describeIgnoredDeadNames(options.deadNames ?? []);
+      host = new this(options, group, socket, voteFile, fileLock);
+      const deadNamesWarning = host.#diagnosis.describeIgnoredDeadNames(options.deadNames ?? []);
       if (deadNamesWarning !== null) warn(deadNamesWarning);
       options.onListening?.(socket.address);
       socket.scheduleTurn();
@@ -223,7 +201,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     listId: number,
     socket: DatagramSocket,
     voteFile: RingVoteFile,
-    translator: MachineListTranslator,
     fileLock: DisposableStack,
   ) {
     const incarnation = newIncarnation();
@@ -235,17 +212,15 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#options = options;
     this.#socket = socket;
     this.#voteFile = voteFile;
-    this.#translator = translator;
     this.#fileLock = fileLock;
-    this.#startQuorum = options.startQuorum ?? "majority";
+    this.#startQuorum = options.startQuorum ?? "all";
     this.#destinations = new RingDestinations(machines, socket);
     this.#listExchange = new ListExchange({
       self,
       machines,
       leaseMs,
       group: listId,
-      isEncrypted: (options.authenticator?.cipher ?? null) !== null,
-      destinations: this.#destinations,
+      hasHost: (host) => this.isMachineHost(host),
       now: () => performance.now(),
       computeListId: (config, onId) => {
         void identifyRing(config.machines, config.leaseMs).then(({ group }) => onId(group));
@@ -254,21 +229,14 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       send: (bytes, { host: hostname, port }) => {
         if (!this.#isClosed) socket.send(bytes, { transport: "udp", hostname, port });
       },
-      sendToNode: (bytes, node) => {
-        if (this.#isClosed) return;
-        for (const destination of this.#destinations.resolve(node)) socket.send(bytes, destination);
-      },
       receive: (bytes, { host: hostname, port }) => {
         this.receive(bytes, { transport: "udp", hostname, port });
         if (this.needsTurn()) socket.scheduleTurn();
       },
       warn,
-      ageMs: () => this.#ring.ageMs(performance.now()),
-      onOtherList: (sender, list, leaseMs, ageMs) => {
-        const config = { machines: list, leaseMs };
-        if (ageMs !== null) this.#recordMismatch(sender, config, ageMs !== undefined);
-        return this.#listChanges.onOtherList(sender, config, ageMs);
-      },
+      phase: () => this.#ring.phase,
+      onOtherList: (sender, config, phase) => this.#receiveOtherList(sender, config, phase),
+      onOtherVersion: (from) => this.#reportOtherVersion(from),
     });
     this.#tokenLink = new RingTokenLink(
       this.name,
@@ -287,10 +255,14 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         idleHoldMs,
         vote,
         isQuarantined: quarantineMs > 0,
-        firstTokenDelayMs: FIRST_TOKEN_DELAY_MS,
+        fenceLimit: voteFile.fenceLimit,
         startQuorum: this.#startQuorum,
-        otherRingsEpochFloor: voteFile.otherRingsEpochFloor,
-        history: translator.initialHistory(options.deadNames ?? []),
+        history: {
+          lines: machines.flatMap((machine) => toMachineLines([machine])),
+          state: voteFile.listState,
+          deadNames: options.deadNames ?? [],
+          unixTimeMs: Date.now,
+        },
       },
       this,
       new Random([incarnation, self]),
@@ -302,20 +274,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       listAwaited: () => peers.filter((_, node) => this.#ring.isAwaited(node)),
       onWarning: (reason) => this.#reportObstacle(reason),
     });
-    this.#listChanges = new ListChangeHost({
-      ring: this.#ring,
-      voteFile,
-      translator,
-      isDefaultFolder: options.stateFile === undefined,
-      applyInput: (input) => this.#applyInput(() => input(this.#now())),
-      warn,
-    });
-    this.#diagnosis = new RingDiagnosis(options, {
-      ring: this.#ring,
-      voteFile,
-      translator,
-      udpMonitor: this.#udpMonitor,
-    });
+    this.#diagnosis = new RingDiagnosis(options, this.#ring, this.#udpMonitor);
   }
 
   get address(): Address {
@@ -362,12 +321,9 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     return this.#ring.isStarted;
   }
 
-  /**
-   * Whether the `start` command should be accepted even though the ring resumes without it. This is
-   * the case after the machine list has changed.
-   */
+  /** Whether the node still waits for a start, so that the command `start` may have an effect. */
   get expectsStart(): boolean {
-    return this.#listChanges.expectsStart;
+    return this.#ring.listWait !== null;
   }
 
   /** Rejects if the node can't store its vote. The node then stops sending. */
@@ -413,47 +369,26 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   /** Requests the creation of a token. Does nothing if one exists. */
   start(): void {
-    this.#listChanges.recordStart();
     this.#applyInput(() => this.#ring.start(this.#now()));
   }
 
-  /** Declares machines of another ring dead, and starts this one. Returns the client's reply. */
+  /** Declares machines of earlier lists dead, and starts the ring. Returns the client's reply. */
   declareDead(names: readonly string[]): RingReply {
-    const wait = this.#ring.listWait;
-    const awaited = wait?.reason === "other-list" ? wait.missing : [];
-    const ids = awaited.filter((id) => names.includes(this.#translator.nameOf(id)));
-    if (ids.length > 0) this.#applyInput(() => this.#ring.declareDead(ids, this.#now()));
-    else if (wait !== null) {
-      return { type: "error", reason: "--dead names no machine of another ring: see status" };
+    if (!this.expectsStart) {
+      return { type: "done", story: "this node isn't waiting for any machine", fence: null };
     }
+    const reason = this.#diagnosis.describeIgnoredDeadNames(names);
+    if (reason !== null) return { type: "error", reason };
+    this.#applyInput(() => this.#ring.declareDead(names, this.#now()));
     this.start();
-    const summary = wait === null
-      ? "this node isn't waiting for another ring"
-      : "those machines count as gone once their lease has expired, unless they answer";
+    const summary = "those machines count as gone once their lease has expired";
     return { type: "done", story: summary, fence: null };
   }
 
-  /**
-   * Like `declareDead`, for a node that exits afterwards. Resolves when the wait has ended.
-   *
-   * @throws {Error} if it continues, as when the machines answer.
-   */
-  async outwaitDead(names: readonly string[], timeoutMs: Millis): Promise<void> {
-    const reply = this.declareDead(names);
-    if (reply.type === "error") throw new Error(this.#diagnosis.waitDescription);
-    const isWaiting = () => this.#ring.listWait?.reason === "other-list";
-    for (let waitedMs = 0; isWaiting(); waitedMs += QUERY_INTERVAL_MS) {
-      if (waitedMs > timeoutMs || this.#isClosed) throw new Error(this.#diagnosis.waitDescription);
-      await pause(QUERY_INTERVAL_MS);
-    }
-    // A later process creates the token, and must skip the other ring's epochs.
-    this.storeList(Math.max(this.#voteFile.lists.floor, EPOCHS_SKIPPED_FOR_DEAD), false);
-  }
-
-  /** Makes the ring's first token wait for all machines. Does nothing if there has been a token. */
-  requireStartQuorum(): void {
-    this.#startQuorum = "all";
-    this.#applyInput(() => this.#ring.requireStartQuorum(this.#now()));
+  /** Lets the ring start without a minority of the machines. */
+  allowMajorityStart(): void {
+    this.#startQuorum = "majority";
+    this.#applyInput(() => this.#ring.allowMajorityStart(this.#now()));
   }
 
   lock(listener: LockListener): LockHandle {
@@ -535,8 +470,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       this.#callbacks.runAll();
     }
     const wait = this.#diagnosis.takeLongWait(now);
-    if (wait !== null) this.#reportObstacle(wait, this.#ring.listWait === null);
-    this.#listChanges.searchIfDue(now);
+    if (wait !== null) this.#reportObstacle(wait, !this.#ring.isChangingList);
     this.#scheduleNextTurn(now);
   }
 
@@ -548,44 +482,16 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     else this.#transmit(to, message);
   }
 
-  sendToOtherRing(to: MachineId, query: ListQuery): void {
-    const address = this.#translator.findUnlistedAddress(to);
-    if (this.#isClosed || address === null) return;
-    const codec = this.#listExchange.codecFor(this.#options.self);
-    for (const destination of this.#destinations.resolveAddress(address)) {
-      this.#socket.send(codec.encode(query), destination);
-    }
-  }
-
   storeVote(vote: Vote): void {
     this.#persist(() => this.#voteFile.store(vote));
   }
 
-  storeList(floor: number, isComplete: boolean): void {
-    this.#persist(() => this.#voteFile.storeList(floor, isComplete));
+  storeFenceLimit(fenceLimit: number): void {
+    this.#persist(() => this.#voteFile.storeFenceLimit(fenceLimit));
   }
 
-  storeReported(): void {
-    this.#persist(() => this.#voteFile.storeReported());
-  }
-
-  storeRivals(rivals: readonly Rival[]): void {
-    this.#persist(() => this.#voteFile.storeRivals(this.#translator.toStoredRivals(rivals)));
-  }
-
-  startedWithout(absent: readonly ProcessId[]): void {
-    const names = formatNames(nodeNames(this.#options.machines, absent));
-    const reason = `the ring's first token was created without ${names}. If an ` +
-      "absent machine runs with another machines file, the lock can have two holders; " +
-      "--start-quorum all prevents that";
-    const isHarmless = isOnOneHost(this.#options.machines);
-    this.#emitLater({ type: "warning", reason, isHarmless });
-    if (!isHarmless) this.#requests.notifyWarning(reason);
-  }
-
-  otherRingGone(): void {
-    const reason = "the other ring has ended, so this node no longer waits for it";
-    this.#emitLater({ type: "warning", reason });
+  storeListState(state: ListState): void {
+    this.#persist(() => this.#voteFile.storeListState(state));
   }
 
   tokenArrived({ epoch, sequence }: Token): void {
@@ -595,6 +501,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   viewChanged(view: RingView): void {
     this.#emitLater({ type: "view", number: view.number, members: this.#memberNames(view) });
+    const contradiction = this.#diagnosis.describeOverruledSuccessors(view);
+    if (contradiction !== null) this.#warnOnce(contradiction);
   }
 
   quorumChanged(hasQuorum: boolean, reached: number): void {
@@ -624,7 +532,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   left(): void {
-    this.#listExchange.announceStop();
     this.#leaveFinished.resolve();
   }
 
@@ -710,6 +617,12 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#options.onEvent(event);
   }
 
+  #warnOnce(reason: string): void {
+    if (this.#warnings.has(reason) || this.#warnings.size >= MAX_WARNINGS) return;
+    this.#warnings.add(reason);
+    this.#emitLater({ type: "warning", reason });
+  }
+
   #emitLater(event: RingHostEvent): void {
     this.#callbacks.add(() => this.#emit(event));
   }
@@ -745,12 +658,21 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#callbacks.runAll();
   }
 
-  #recordMismatch(sender: RingMachine, config: RingConfig, senderHasQuorum: boolean): void {
+  #receiveOtherList(sender: RingMachine, config: RingConfig, phase: RingPhase): void {
     const { leaseMs, onOtherLease } = this.#options;
     this.#diagnosis.activity.recordMismatch(sender.name, config, performance.now());
+    const lines = toMachineLines(config.machines);
+    this.#applyInput(() => this.#ring.onOtherList(lines, config.leaseMs, phase, this.#now()));
     if (onOtherLease === undefined || this.#ring.status.hasQuorum) return;
     const hasSameMachines = describeDifferences({ ...config, leaseMs }, this.#options) === null;
-    if (hasSameMachines) onOtherLease(config.leaseMs, senderHasQuorum);
+    if (hasSameMachines) onOtherLease(config.leaseMs, phase === "quorum");
+  }
+
+  #reportOtherVersion(from: Address): void {
+    const reason = `the node at ${formatAddress(from)} runs another version of mpcomm, which ` +
+      "can't share a ring with this one: install the same version on all machines";
+    this.#diagnosis.activity.recordOtherVersion(reason, performance.now());
+    this.#applyInput(() => this.#warnOnce(reason));
   }
 
   #transmit(to: ProcessId, message: RingMessage): void {

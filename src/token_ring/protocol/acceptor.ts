@@ -12,6 +12,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Vote } from "./messages.ts";
+import type { TokenRingOutbox } from "./outbox.ts";
 import type { RingContext, RingRules } from "./ring_options.ts";
 
 /**
@@ -26,6 +27,7 @@ export function renumberedVote({ epoch }: Vote, self: ProcessId): Vote {
 export class Acceptor {
   readonly #leaseMs: Millis;
   readonly #rules: RingRules;
+  readonly #outbox: TokenRingOutbox;
   /** Never decreases, even across restarts. */
   #vote: Vote;
   /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
@@ -36,8 +38,13 @@ export class Acceptor {
    */
   #supportsOthersUntil: Millis;
   #supportsSelfUntil: Millis = -Infinity;
+  /** Never decreases, even across restarts. */
+  #fenceLimit: number;
 
-  constructor({ leaseMs, vote, isQuarantined, rules }: RingContext, now: Millis) {
+  constructor(context: RingContext, now: Millis) {
+    const { leaseMs, vote, fenceLimit = 0, isQuarantined, rules, outbox } = context;
+    this.#outbox = outbox;
+    this.#fenceLimit = fenceLimit;
     this.#leaseMs = leaseMs;
     this.#rules = rules;
     this.#vote = vote;
@@ -52,6 +59,11 @@ export class Acceptor {
 
   get vote(): Vote {
     return this.#vote;
+  }
+
+  /** No lease that this node has supported covers a higher fencing number. */
+  get fenceLimit(): number {
+    return this.#fenceLimit;
   }
 
   /** When the node may vote again. */
@@ -69,6 +81,13 @@ export class Acceptor {
    */
   observeEpoch(epoch: number): void {
     this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
+  }
+
+  /** Durably rules out the fencing numbers up to `limit` for all later tokens. */
+  reserveFences(limit: number): void {
+    if (limit <= this.#fenceLimit) return;
+    this.#fenceLimit = limit;
+    this.#outbox.storeFenceLimit(limit);
   }
 
   /** Supports this epoch's token for one lease duration. The epoch must be the highest seen. */

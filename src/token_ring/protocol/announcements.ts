@@ -87,7 +87,7 @@ export class Announcements {
     return true;
   }
 
-  sentHello(isStarting: boolean, now: Millis): void {
-    this.helloAt = now + (isStarting ? this.#timing.firstHelloMs : this.#timing.helloMs);
+  sentHello(now: Millis): void {
+    this.helloAt = now + this.#timing.helloMs;
   }
 }

@@ -12,7 +12,6 @@ export const RING_COVERAGE_POINTS = {
   unreachableRemoved: new CoveragePoint("a member was removed because it couldn't be reached"),
   steppedDown: new CoveragePoint("a node without a quorum passed the token on and left the view"),
   supersededInUse: new CoveragePoint("a token was replaced while the lock was still in use"),
-  epochExhausted: new CoveragePoint("a token had no grants left"),
   idleMembersSkipped: new CoveragePoint("the token skipped members that weren't waiting"),
   // The lock.
   leaseExpired: new CoveragePoint("a lease ran out while the lock was in use"),
@@ -20,6 +19,7 @@ export const RING_COVERAGE_POINTS = {
     "an answer arrived to a lease request from before a sleep",
   ),
   withdrawnWhenDue: new CoveragePoint("a request was withdrawn when it was about to be served"),
+  fencesExhausted: new CoveragePoint("a lease had no fencing numbers left"),
   supportRetransmitted: new CoveragePoint("support was repeated because the renewals had stopped"),
   // Elections.
   candidateYielded: new CoveragePoint("a candidate voted for a rival in the same epoch"),
@@ -30,12 +30,10 @@ export const RING_COVERAGE_POINTS = {
   supporterRefused: new CoveragePoint("a candidate was refused because of a lease"),
   campaignSuperseded: new CoveragePoint("a candidate abandoned its epoch for a higher one"),
   preVoteRefused: new CoveragePoint("a pre-vote was refused because the token was seen recently"),
-  startedByPreVote: new CoveragePoint("a node in a minority learned of the start from a pre-vote"),
   // Machine lists.
-  changeCompleted: new CoveragePoint("a node ended its wait after a change of the list"),
-  changeJoined: new CoveragePoint(
-    "a node found that the others had completed a change of the list",
-  ),
+  startCompleted: new CoveragePoint("a node collected the reports for a start of the ring"),
+  startJoined: new CoveragePoint("a node joined a start that another node had completed"),
+  otherListLearned: new CoveragePoint("a waiting node learned of a ring with another list"),
   // Members.
   memberReplaced: new CoveragePoint("a member was replaced by its machine's next process"),
   leftUnnoticed: new CoveragePoint("a node left before the others had noticed"),

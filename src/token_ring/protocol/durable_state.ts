@@ -1,19 +1,22 @@
 /**
- * Decides what a node's process stores, and how long it must wait for the promises of earlier
- * processes, which may have had another lease.
+ * Decides what a node's process inherits from the state files of earlier processes, which may have
+ * had another list or lease, and what it stores.
  */
 
 import type { Millis } from "../../base/process.ts";
-import { MAX_PREVIOUS_LISTS, type Rival, type Vote } from "./messages.ts";
+import { renumberedVote } from "./acceptor.ts";
+import type { Vote } from "./messages.ts";
 import { remainingQuarantineMs, supportExpirySeconds } from "./quarantine.ts";
 import {
-  lineName,
+  earlierLists,
+  type ListState,
+  MAX_EARLIER_RINGS,
+  NEW_LIST_STATE,
+  shareAddress,
   type StateOwner,
-  type StoredLists,
   VOTE_FILE_FORMAT,
   type VoteFileContents,
 } from "./state_file.ts";
-import { type InheritedState, listsAfterSwitch } from "./state_inheritance.ts";
 
 /** Access to one state file. */
 export interface StateDisk {
@@ -22,52 +25,80 @@ export interface StateDisk {
   readonly uptimeSeconds: () => number;
 }
 
-/** The report that a stopped machine would send if it were started with another node's list. */
-export interface StoppedMachineReport extends Pick<StoredLists, "own" | "previous" | "floor"> {
-  /** The longest time for which the machine's last promise not to vote may still hold. */
-  readonly quarantineMs: Millis;
+/**
+ * Returns whether a file in the default folder, where each list has its own path, was left by the
+ * owner. Separate rings never share an address.
+ */
+export function isOwnFile(
+  file: VoteFileContents,
+  owner: Pick<StateOwner, "node" | "ring" | "lines" | "boundAddress">,
+): boolean {
+  return file.node === owner.node &&
+    ([file.ring, ...file.earlier].includes(owner.ring) ||
+      file.boundAddress === owner.boundAddress || shareAddress(file.lines, owner.lines));
 }
 
-type ContentsWithLists = VoteFileContents & { readonly lists: StoredLists };
+/** Returns the files that no later process has inherited from. Only format 1 can leave several. */
+export function currentFiles(files: readonly VoteFileContents[]): VoteFileContents[] {
+  const latest = Math.max(...files.map(({ generation }) => generation));
+  return files.filter(({ generation }) => generation === latest);
+}
+
+/** If several files are current, it is unknown which list came last, so they are all earlier ones. */
+function mergeListStates(files: readonly VoteFileContents[]): ListState {
+  const states = files.map(({ listState }) => listState);
+  const longestLeaseMs = Math.max(
+    0,
+    ...files.flatMap(({ leaseMs, listState }) => [leaseMs, listState.longestLeaseMs]),
+  );
+  if (states.length === 1) return { ...states[0]!, longestLeaseMs };
+  return {
+    ...NEW_LIST_STATE,
+    previous: states.flatMap((state) => earlierLists(state, [])),
+    longestLeaseMs,
+    floor: Math.max(0, ...states.map(({ floor }) => floor)),
+    hasTakenPart: states.some(({ hasTakenPart }) => hasTakenPart),
+  };
+}
+
+function inheritVote(files: readonly VoteFileContents[], { list, self }: StateOwner): Vote {
+  const [latest] = files.toSorted((one, other) => other.epoch - one.epoch);
+  if (latest === undefined) return { epoch: 0, candidate: 0 };
+  const { epoch, candidate } = latest;
+  return latest.list === list ? { epoch, candidate } : renumberedVote(latest, self);
+}
 
 export class DurableState {
   readonly #disk: StateDisk;
-  readonly #switchedReportsByPath = new Map<string, StoppedMachineReport>();
-  #contents: ContentsWithLists;
+  #contents: VoteFileContents;
 
   /** How long the node must not vote, because an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
-  /**
-   * New tokens should have a higher epoch than this. The value comes from the state files of other
-   * rings on this machine.
-   */
-  readonly otherRingsEpochFloor: number;
-
-  constructor(
-    { ring, list, node, leaseMs, startQuorum }: Omit<StateOwner, "lines">,
-    { vote, lists, otherRingsEpochFloor, filesWithPromises }: InheritedState,
-    disk: StateDisk,
-  ) {
+  /** @param ownFiles The node's files in this ring, with any list. */
+  constructor(owner: StateOwner, ownFiles: readonly VoteFileContents[], disk: StateDisk) {
+    const { ring, list, lines, boundAddress, node, leaseMs } = owner;
+    const files = currentFiles(ownFiles);
+    const earlier = new Set(files.flatMap((file) => [file.ring, ...file.earlier]));
     this.#disk = disk;
-    this.otherRingsEpochFloor = otherRingsEpochFloor;
     this.quarantineMs = Math.max(
       0,
-      ...filesWithPromises.map((file) =>
-        remainingQuarantineMs(file, leaseMs, disk.uptimeSeconds())
-      ),
+      ...files.map((file) => remainingQuarantineMs(file, leaseMs, disk.uptimeSeconds())),
     );
     this.#contents = {
       format: VOTE_FILE_FORMAT,
-      ring: list,
-      machines: ring,
+      generation: (files[0]?.generation ?? 0) + 1,
       node,
-      epoch: vote.epoch,
-      candidate: vote.candidate,
+      ring,
+      list,
+      lines,
+      boundAddress,
+      earlier: [...earlier].slice(0, MAX_EARLIER_RINGS),
+      ...inheritVote(files, owner),
+      fenceLimit: Math.max(0, ...files.map(({ fenceLimit }) => fenceLimit)),
       leaseMs,
-      startQuorum,
       supportsUntilSeconds: null,
-      lists,
+      listState: mergeListStates(files),
     };
   }
 
@@ -77,8 +108,12 @@ export class DurableState {
     return { epoch, candidate };
   }
 
-  get lists(): StoredLists {
-    return this.#contents.lists;
+  get fenceLimit(): number {
+    return this.#contents.fenceLimit;
+  }
+
+  get listState(): ListState {
+    return this.#contents.listState;
   }
 
   /** How long to wait before starting the protocol, whose own quarantine lasts only one lease. */
@@ -95,30 +130,15 @@ export class DurableState {
 
   /** Stores a vote durably. */
   store({ epoch, candidate }: Vote): void {
-    this.#contents = { ...this.#contents, epoch, candidate };
-    this.#disk.write(this.#contents);
+    this.#update({ epoch, candidate });
   }
 
-  /**
-   * Records that the current list is in use. If `isComplete` (the list change has completed), also
-   * drops the previous lists, the rivals and `reportedIn`.
-   */
-  storeList(floor: number, isComplete: boolean): void {
-    const dropped = isComplete && { previous: [], rivals: undefined, reportedIn: undefined };
-    this.#storeLists({ ...this.lists, ...dropped, floor, isUsed: true });
+  storeFenceLimit(fenceLimit: number): void {
+    this.#update({ fenceLimit });
   }
 
-  storeReported(): void {
-    this.#storeLists({ ...this.lists, reportedIn: this.lists.reportedIn ?? "current" });
-  }
-
-  storeRivals(rivals: readonly Rival<string>[]): void {
-    this.#storeLists({ ...this.lists, rivals: rivals.slice(-MAX_PREVIOUS_LISTS) });
-  }
-
-  #storeLists(lists: StoredLists): void {
-    this.#contents = { ...this.#contents, lists };
-    this.#disk.write(this.#contents);
+  storeListState(listState: ListState): void {
+    this.#update({ listState });
   }
 
   /**
@@ -127,37 +147,11 @@ export class DurableState {
    */
   recordExit(supportMs: Millis): void {
     const supportsUntilSeconds = supportExpirySeconds(supportMs, this.#disk.uptimeSeconds());
-    this.#contents = { ...this.#contents, supportsUntilSeconds };
+    this.#update({ supportsUntilSeconds });
+  }
+
+  #update(changes: Partial<VoteFileContents>): void {
+    this.#contents = { ...this.#contents, ...changes };
     this.#disk.write(this.#contents);
-  }
-
-  /** Returns whether a file belongs to a removed machine, and hasn't been switched yet. */
-  maySwitch(path: string, file: VoteFileContents | null): file is ContentsWithLists {
-    // Files without lists are from older releases, which don't take the file lock and so may still
-    // be running.
-    if (file?.lists === undefined || this.#switchedReportsByPath.has(path)) return false;
-    const previousLines = [this.lists, ...this.#switchedReportsByPath.values()]
-      .flatMap(({ previous }) => previous.flat());
-    return !this.lists.current.map(lineName).includes(file.node) &&
-      file.lists.own.some((line) => previousLines.includes(line));
-  }
-
-  /**
-   * Switches a removed machine's file, which no process may be using, to this node's list. Returns
-   * the machine's report, or null if the file can't be switched.
-   */
-  switchFile(
-    path: string,
-    file: VoteFileContents | null,
-    disk: StateDisk,
-  ): StoppedMachineReport | null {
-    if (!this.maySwitch(path, file)) return null;
-    const { reported, stored } = listsAfterSwitch(file, this.lists.current);
-    if (stored.previous.length > MAX_PREVIOUS_LISTS) return null;
-    disk.write({ ...file, lists: stored });
-    const quarantineMs = remainingQuarantineMs(file, this.#contents.leaseMs, disk.uptimeSeconds());
-    const report = { ...reported, own: stored.own, quarantineMs };
-    this.#switchedReportsByPath.set(path, report);
-    return report;
   }
 }

@@ -7,9 +7,6 @@
  * result, a node that can't reach a majority, or that is the only one not to see the token, never
  * requests real votes.
  *
- * A pre-vote is a proposal for a past epoch, because released nodes answer that, but not a new
- * datagram type. It also serves as the probe of `quorum.ts`.
- *
  * Between regions, a round trip is a large part of a lease. So the backoff grows with the measured
  * round trips, and pre-votes overlap with the end of the old holder's lease. Random delays can't
  * keep distant candidates apart, so they start in the order of their ranks. If two still request
@@ -24,7 +21,7 @@ import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import {
   MAX_EPOCH,
-  PRE_VOTE_EPOCH,
+  type PreVoteReply,
   type PromiseMessage,
   type Refuse,
   type RingMember,
@@ -77,6 +74,8 @@ export class Campaign {
   /** The highest token sequence and view number that the candidate or any voter has seen. */
   sequence: number;
   viewNumber: number;
+  /** The highest fence limit of any voter. */
+  fenceLimit = 0;
 
   constructor(epoch: number, lastToken: TokenVersion, viewNumber: number, now: Millis) {
     this.epoch = epoch;
@@ -95,10 +94,9 @@ export class Campaign {
     return [...this.#votersByNode.values()];
   }
 
-  addVote(
-    node: ProcessId,
-    { incarnation, next, lastToken, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
-  ): void {
+  addVote(node: ProcessId, promise: Omit<PromiseMessage, "type" | "epoch" | "candidate">): void {
+    const { incarnation, next, lastToken, viewNumber, fenceLimit } = promise;
+    this.fenceLimit = Math.max(this.fenceLimit, fenceLimit);
     this.#votersByNode.set(node, { node, incarnation, next });
     this.sequence = Math.max(this.sequence, lastToken.sequence);
     this.viewNumber = Math.max(this.viewNumber, viewNumber);
@@ -175,6 +173,11 @@ export class Election {
     return this.#preVote !== null || this.#campaign !== null;
   }
 
+  /** The highest epoch for which this node has campaigned, or has been told to exceed. */
+  get highestEpoch(): number {
+    return this.#campaign?.epoch ?? this.#epochFloor;
+  }
+
   /** When `advance` must be called next. */
   get deadline(): Millis {
     return this.#campaign?.retryAt ?? this.#preVote?.retryAt ??
@@ -241,11 +244,6 @@ export class Election {
     this.#isStarted = true;
   }
 
-  /** Makes this node campaign only for epochs above this one. */
-  raiseEpochFloor(epoch: number): void {
-    this.#epochFloor = Math.max(this.#epochFloor, epoch);
-  }
-
   /** Resets the election timer, because the token or its owner was seen. */
   resetTimer(now: Millis): void {
     this.#timerResetAt = now;
@@ -276,22 +274,24 @@ export class Election {
   }
 
   /** Handles a vote for this node. */
-  receivePromise(from: ProcessId, message: PromiseMessage, now: Millis): void {
+  receivePromise(from: ProcessId, message: PromiseMessage): void {
     assert(from !== this.#self, "a candidate's own vote is counted only once");
-    const { epoch } = message;
-    if (epoch === this.#campaign?.epoch) this.#campaign.addVote(from, message);
-    // A node with an older release that is still in this epoch treats a pre-vote request as a real
-    // vote request.
-    else if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, epoch, 0, now);
+    if (message.epoch === this.#campaign?.epoch) this.#campaign.addVote(from, message);
   }
 
-  /** Handles a refusal, or the reply to a pre-vote request. */
+  receivePreVote(from: ProcessId, { highestEpoch, waitMs }: PreVoteReply, now: Millis): void {
+    const preVote = this.#preVote;
+    if (preVote === null) return;
+    this.#epochFloor = Math.max(this.#epochFloor, highestEpoch);
+    if (waitMs === 0) preVote.granted.add(from);
+    else preVote.retryAt = Math.min(preVote.retryAt, this.#askAgainAt(from, waitMs, now));
+  }
+
   receiveRefusal(
     from: ProcessId,
     { epoch, highestEpoch, waitMs }: Refuse,
     now: Millis,
   ): void {
-    if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, highestEpoch, waitMs, now);
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
     campaign.highestRivalEpoch = Math.max(campaign.highestRivalEpoch, highestEpoch);
@@ -300,17 +300,8 @@ export class Election {
     }
   }
 
-  /**
-   * Takes the next step if it is due. Returns the request to broadcast, if any.
-   *
-   * @param runningCount How many nodes may be running, including this one.
-   */
-  advance(
-    lastToken: TokenVersion,
-    viewNumber: number,
-    now: Millis,
-    runningCount = Infinity,
-  ): Proposal | null {
+  /** Takes the next step if it is due. Returns the request to broadcast, if any. */
+  advance(lastToken: TokenVersion, viewNumber: number, now: Millis): Proposal | null {
     const hasEnoughPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
     if (!hasEnoughPreVotes && now < this.deadline) return null;
@@ -333,7 +324,7 @@ export class Election {
         return null;
       }
       const { needsPreVotes } = this.#rules;
-      if (needsPreVotes(this.#epochFloor, runningCount, this.#votesNeeded) && !hasEnoughPreVotes) {
+      if (needsPreVotes(this.#epochFloor, this.#votesNeeded) && !hasEnoughPreVotes) {
         return this.#askForPreVotes(rank, now);
       }
       campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
@@ -397,14 +388,6 @@ export class Election {
     }
     this.#preVote = { granted: new Set(), retryAt: now + this.#retryDelayMs() };
     return { epoch: null, voters: [] };
-  }
-
-  #receivePreVote(from: ProcessId, highestEpoch: number, waitMs: Millis, now: Millis): void {
-    const preVote = this.#preVote;
-    if (preVote === null) return;
-    this.#epochFloor = Math.max(this.#epochFloor, highestEpoch);
-    if (waitMs === 0) preVote.granted.add(from);
-    else preVote.retryAt = Math.min(preVote.retryAt, this.#askAgainAt(from, waitMs, now));
   }
 
   /** Returns when to send a request so that it arrives just after a node's wait has ended. */

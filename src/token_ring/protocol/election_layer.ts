@@ -10,19 +10,16 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
-import { FirstTokenDelay } from "./first_token_delay.ts";
 import type { LeaseLayer } from "./lease_layer.ts";
-import type { ListLayer } from "./list_layer.ts";
-import {
-  createPreVote,
-  type Heartbeat,
-  isPreVote,
-  type PromiseMessage,
-  type Propose,
-  type Refuse,
-  type Token,
-  type TokenVersion,
-  type Vote,
+import type {
+  Heartbeat,
+  PreVoteReply,
+  PreVoteRequest,
+  PromiseMessage,
+  Propose,
+  Refuse,
+  Token,
+  TokenVersion,
 } from "./messages.ts";
 import type { RingContext } from "./ring_options.ts";
 import { sortIntoRingOrder } from "./ring_view.ts";
@@ -35,11 +32,8 @@ export class ElectionLayer {
   readonly #acceptor: Acceptor;
   readonly #transport: TokenTransport;
   readonly #leases: LeaseLayer;
-  readonly #lists: ListLayer;
   readonly #election: Election;
-  readonly #firstTokenDelay: FirstTokenDelay;
-  /** The node doesn't create a token before this time. */
-  readonly #earliestStartAt: Millis;
+  readonly #hasTakenPart: boolean;
 
   constructor(
     context: RingContext,
@@ -47,76 +41,62 @@ export class ElectionLayer {
     acceptor: Acceptor,
     transport: TokenTransport,
     leases: LeaseLayer,
-    lists: ListLayer,
     now: Millis,
   ) {
-    const { size, vote, history, random, timing } = context;
     const { location, membership, reachability: { roundTrips } } = transport;
     this.#context = context;
     this.#ring = ring;
     this.#acceptor = acceptor;
     this.#transport = transport;
     this.#leases = leases;
-    this.#lists = lists;
+    this.#hasTakenPart = context.history?.state.hasTakenPart ?? false;
     const rank = (now: Millis) =>
       membership.electionRank(location.owner, ring.queue.length > 0, now);
     this.#election = new Election(context, acceptor, roundTrips, rank, now);
-    this.#firstTokenDelay = new FirstTokenDelay(context, now);
-    const isFirstStart = history !== undefined && vote.epoch === 0 && size > 1;
-    // Nodes that are started together must not all ask for votes at the same moment.
-    const delayMs = isFirstStart ? random.between(1, 2) * timing.discoveryDelayMs : 0;
-    this.#earliestStartAt = now + delayMs;
   }
 
   /** When `campaign` must be called next. */
   get deadline(): Millis {
-    if (!this.#mayCampaign) return Infinity;
-    return Math.max(this.#election.deadline, this.#firstTokenDelay.until);
+    return this.#mayCampaign ? this.#election.deadline : Infinity;
   }
 
   get isCandidate(): boolean {
     return this.#election.isCandidate;
   }
 
+  /** The highest epoch that this node has seen, voted in or campaigned for. */
+  get highestEpoch(): number {
+    return Math.max(this.#acceptor.highestEpoch, this.#election.highestEpoch);
+  }
+
   get #mayCampaign(): boolean {
     return this.#transport.location.epoch === null && this.isStarted && !this.#ring.isLeaving &&
-      this.#ring.holder === null && !this.#lists.startQuorum.isWaiting;
+      this.#ring.holder === null;
   }
 
   // --- the first token
 
   get isStarted(): boolean {
-    // The epoch floor doesn't show that this ring has started, since it may come from another ring
-    // on this machine.
-    return this.#election.isStarted || this.#acceptor.vote.epoch > 0 ||
+    return this.#election.isStarted || this.#hasTakenPart || this.#acceptor.vote.epoch > 0 ||
       this.#transport.location.latestVersion.epoch > 0;
   }
 
   start(now: Millis): void {
-    this.#election.start(Math.max(now, this.#earliestStartAt));
-    this.#lists.startQuorum.startRequested(now);
+    this.#election.start(now);
+    this.#transport.quorum.start(now);
   }
 
-  /** Takes part in the ring again after a list change. */
-  resume(now: Millis): void {
-    // A ring that was already running continues without a `start` command. A node that has just
-    // seen the token waits for the next heartbeat.
-    if (this.#lists.epochFloor > 0) this.#election.start(now);
-    if (this.isStarted) this.#transport.quorum.start(now);
+  /** Creates the token of a start that this node has completed, as other nodes may have too. */
+  startCompleted(now: Millis): void {
+    const { self, size, timing } = this.#context;
+    this.#election.start(now + timing.startSpreadMs * self / size);
+    this.#transport.quorum.start(now);
   }
 
-  isFirstTokenDelayed(now: Millis): boolean {
-    return now < this.#firstTokenDelay.until;
-  }
-
-  /** Returns whether the delay of the first token was waiting for a message from this node. */
-  recordMessage(from: ProcessId, now: Millis): boolean {
-    return this.#firstTokenDelay.recordMessage(from, now);
-  }
-
-  reportAbsentNodes(now: Millis): void {
-    const absentNodes = this.#firstTokenDelay.takeAbsentNodes(now);
-    if (absentNodes !== null) this.#context.outbox.startedWithout?.(absentNodes);
+  /** Gives the node that has completed a start the time to create its token. */
+  startJoined(now: Millis): void {
+    this.start(now);
+    this.#election.votedForOther(now);
   }
 
   // --- signs of the token
@@ -140,8 +120,7 @@ export class ElectionLayer {
   }
 
   receiveHeartbeat(message: Heartbeat, now: Millis): void {
-    // An owner without a quorum must not keep the others from replacing its token. Older releases
-    // keep sending heartbeats in that state.
+    // An owner without a quorum must not keep the others from replacing its token.
     const isStalled = this.#context.rules.mustStepDown(message.hasQuorum, message.fence !== null);
     if (!isStalled) this.#election.resetTimer(now);
     this.#observeToken(message, now);
@@ -157,8 +136,6 @@ export class ElectionLayer {
   }
 
   #observeEpoch(epoch: number, now: Millis): void {
-    this.#firstTokenDelay.end();
-    this.#lists.startQuorum.end();
     this.#transport.quorum.start(now);
     this.#acceptor.observeEpoch(epoch);
   }
@@ -179,7 +156,8 @@ export class ElectionLayer {
   /** Returns whether the epoch of a message is superseded, and if so tells its sender. */
   refuseIfSuperseded(from: ProcessId, epoch: number): boolean {
     if (!this.#acceptor.isSuperseded(epoch)) return false;
-    this.#refuse(from, epoch, 0);
+    const { highestEpoch } = this.#acceptor;
+    this.#context.outbox.send(from, { type: "refuse", epoch, highestEpoch, waitMs: 0 });
     return true;
   }
 
@@ -202,34 +180,32 @@ export class ElectionLayer {
 
   /** Requests votes if that is due. Returns a new token once there are enough votes. */
   campaign(now: Millis): Token | null {
-    if (!this.#mayCampaign || this.isFirstTokenDelayed(now)) return null;
+    if (!this.#mayCampaign) return null;
     this.#requestVotes(now);
     const wonElection = this.#election.tryWin(now);
     if (wonElection === null) return null;
     const { self, incarnation, next } = this.#context;
     const { location, membership } = this.#transport;
-    const { vote, campaign: { epoch, sequence, viewNumber, voters } } = wonElection;
-    this.#lists.markUsed();
-    this.#storeVote(vote, location.latestVersion);
+    const { epoch, sequence, viewNumber, voters, fenceLimit } = wonElection.campaign;
+    this.#context.outbox.storeVote(wonElection.vote);
     // The view contains all voters, and the sequence continues from the last token seen.
     const members = sortIntoRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = membership.waitingAmong(voters, false, now);
     const view = { number: viewNumber + 1, members };
-    return { epoch, sequence: sequence + 1, grants: 0, view, waiting };
+    const fence = Math.max(fenceLimit, this.#acceptor.fenceLimit);
+    return { epoch, sequence: sequence + 1, fence, view, waiting };
   }
 
   #requestVotes(now: Millis): void {
     const { self, size, incarnation } = this.#context;
     const { location: { latestVersion }, membership, quorum, reachability } = this.#transport;
-    const runningCount = size - this.#firstTokenDelay.silentCount;
-    this.#election.raiseEpochFloor(this.#lists.campaignFloor);
     const viewNumber = membership.view.number;
-    const proposal = this.#election.advance(latestVersion, viewNumber, now, runningCount);
+    const proposal = this.#election.advance(latestVersion, viewNumber, now);
     if (proposal === null) return;
     const { epoch } = proposal;
     const voters = proposal.voters.map(({ node }) => node);
-    const message: Propose = epoch === null
-      ? createPreVote(incarnation, latestVersion)
+    const message: Propose | PreVoteRequest = epoch === null
+      ? { type: "prevote", lastToken: latestVersion }
       : { type: "propose", epoch, incarnation, lastToken: latestVersion };
     for (let node = 0; node < size; node++) {
       if (node !== self && !voters.includes(node)) reachability.propose(node, message, now);
@@ -240,7 +216,12 @@ export class ElectionLayer {
   receivePromise(from: ProcessId, message: PromiseMessage, now: Millis): void {
     this.#recordProbeReply(from, now);
     this.#transport.membership.updateMachine(from, message.incarnation, message.next);
-    this.#election.receivePromise(from, message, now);
+    this.#election.receivePromise(from, message);
+  }
+
+  receivePreVoteReply(from: ProcessId, message: PreVoteReply, now: Millis): void {
+    this.#recordProbeReply(from, now);
+    this.#election.receivePreVote(from, message, now);
   }
 
   receiveRefuse(from: ProcessId, message: Refuse, now: Millis): void {
@@ -264,8 +245,6 @@ export class ElectionLayer {
   // --- the voter
 
   receivePropose(from: ProcessId, message: Propose, now: Millis): void {
-    if (isPreVote(message)) return this.#replyToPreVote(from, message, now);
-    if (this.#lists.startQuorum.isWaiting) return this.#lists.startQuorum.defer({ from, message });
     const { incarnation, next, outbox, rules } = this.#context;
     const { location, membership } = this.#transport;
     const { epoch, lastToken: candidateVersion } = message;
@@ -277,42 +256,21 @@ export class ElectionLayer {
     const refusal = this.#election.checkVoteRequest(from, epoch, isOutdated, winsTie, now);
     if (refusal !== null) return outbox.send(from, { type: "refuse", epoch, ...refusal });
     const lastVote = this.#acceptor.vote;
-    this.#lists.markUsed();
     if (epoch <= lastVote.epoch) RING_COVERAGE_POINTS.votedAgain.hit();
-    else this.#storeVote(this.#acceptor.castVote(epoch, from, now), candidateVersion);
+    else outbox.storeVote(this.#acceptor.castVote(epoch, from, now));
     if (rules.postponesCampaign(epoch, lastVote)) this.#election.votedForOther(now);
     const lastToken = location.latestVersion;
     const viewNumber = membership.view.number;
     const promise = { candidate: from, epoch, incarnation, next, lastToken, viewNumber };
-    outbox.send(from, { type: "promise", ...promise });
+    outbox.send(from, { type: "promise", ...promise, fenceLimit: this.#acceptor.fenceLimit });
     this.dropSupersededToken(now);
   }
 
-  /** @param lastToken The latest token that the candidate has seen. */
-  #storeVote(vote: Vote, lastToken: TokenVersion): void {
-    const { waitReason, startQuorum, isEstablished } = this.#lists;
-    assert(waitReason === null, "a node doesn't vote while another list may grant the lock");
-    assert(!startQuorum.isWaiting, "a node doesn't vote before it has its start quorum");
-    this.#context.outbox.storeVote(vote);
-    const isNewList = !isEstablished && this.#context.history?.isUsed !== true;
-    if (lastToken.epoch === 0 && isNewList) this.#firstTokenDelay.recordVote();
-  }
-
-  #replyToPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
-    // A minority casts no first vote, so only pre-votes show that the ring has been started.
-    const { silentCount, until } = this.#firstTokenDelay;
-    const isInMinority = now >= until && 2 * silentCount >= this.#context.size;
-    if (isInMinority && !this.isStarted && !this.#lists.startQuorum.isWaiting) {
-      RING_COVERAGE_POINTS.startedByPreVote.hit();
-      this.#election.start(now);
-    }
+  receivePreVote(from: ProcessId, { lastToken }: PreVoteRequest, now: Millis): void {
     const { location } = this.#transport;
     const isCandidateBetterInformed = from === location.owner || location.isNew(lastToken);
-    this.#refuse(from, epoch, this.#election.preVoteWaitMs(from, isCandidateBetterInformed, now));
-  }
-
-  #refuse(to: ProcessId, epoch: number, waitMs: Millis): void {
+    const waitMs = this.#election.preVoteWaitMs(from, isCandidateBetterInformed, now);
     const { highestEpoch } = this.#acceptor;
-    this.#context.outbox.send(to, { type: "refuse", epoch, highestEpoch, waitMs });
+    this.#context.outbox.send(from, { type: "prevoteReply", highestEpoch, waitMs });
   }
 }

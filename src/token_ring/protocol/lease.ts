@@ -14,7 +14,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { majoritySize, safeLeaseMs } from "./ring_options.ts";
 
-/** Tracks the lease for one epoch at a time. */
+/** Tracks the lease for one epoch, and one block of fencing numbers, at a time. */
 export class Lease {
   readonly #durationMs: Millis;
   readonly #majority: number;
@@ -46,6 +46,7 @@ export class Lease {
 
   release(): void {
     this.#epoch = 0;
+    this.#expiresAt = -Infinity;
   }
 
   /**

@@ -10,9 +10,10 @@ import { assert } from "../../base/assert.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
+import { FENCE_BLOCK, nextFenceLimit } from "./fencing.ts";
 import { HeartbeatSchedule } from "./heartbeat_schedule.ts";
 import { Lease } from "./lease.ts";
-import { fencingNumber, GRANTS_PER_EPOCH, type Heartbeat, type HeartbeatAck } from "./messages.ts";
+import type { Heartbeat, HeartbeatAck } from "./messages.ts";
 import { broadcast } from "./outbox.ts";
 import type { RingContext } from "./ring_options.ts";
 import type { RingStep, TokenPassing } from "./token_passing.ts";
@@ -34,6 +35,8 @@ export class LeaseLayer {
   readonly #heartbeats: HeartbeatSchedule;
   /** The latest grant, which is current while the ring has a holder. */
   #grant: { readonly epoch: number; readonly fence: number } = { epoch: 0, fence: 0 };
+  /** The highest fencing number that this node's lease requests, and so its lease, cover. */
+  #fenceLimit = 0;
   /** This node's reply to the latest lease request; null once the lock has been released. */
   #support: SentSupport | null = null;
 
@@ -84,7 +87,10 @@ export class LeaseLayer {
   /** Grants the lock if that is the ring's next step, and sends heartbeats as they are due. */
   grantAndRenew(step: RingStep, now: Millis): void {
     const { needsToken } = this.#ring;
-    if (step === "grant" && this.#grantIfPossible(now) === "epoch exhausted") return;
+    if (step === "grant") {
+      this.#coverNextFence(now);
+      this.#grantIfPossible(now);
+    }
     const { holder } = this.#ring;
     if (needsToken) this.#heartbeats.scheduleLeaseRequest(now, holder?.isGuarded === false);
     else this.#heartbeats.stopRenewing();
@@ -93,31 +99,33 @@ export class LeaseLayer {
     if (step === "grant" && holder === null) this.#grantIfPossible(now);
   }
 
-  /**
-   * Grants the lock if enough of the lease remains. Retires the token instead if its epoch has no
-   * grants left.
-   */
-  #grantIfPossible(now: Millis): "granted" | "no lease" | "epoch exhausted" {
-    const { grantsPerEpoch, outbox, timing } = this.#context;
-    const { epoch, grants } = this.#ring.token!;
+  /** Replaces the lease with one for the next block of fencing numbers, if it has none left. */
+  #coverNextFence(now: Millis): void {
+    const block = this.#context.fenceBlock?.() ?? FENCE_BLOCK;
+    const { epoch, fence } = this.#ring.token!;
+    const limit = nextFenceLimit(fence, block);
+    if (fence < this.#fenceLimit || limit === this.#fenceLimit) return;
+    if (this.#lease.expiresAt(epoch) > now) RING_COVERAGE_POINTS.fencesExhausted.hit();
+    this.#fenceLimit = limit;
+    this.#lease.release();
+    this.#heartbeats.makeDue(now);
+  }
+
+  /** Grants the lock if the lease covers the next fencing number, and enough of it remains. */
+  #grantIfPossible(now: Millis): void {
+    const { outbox, timing } = this.#context;
+    const { epoch, fence } = this.#ring.token!;
     const expiresAt = this.#lease.expiresAt(epoch);
     const { longestMs } = this.#transport.reachability.roundTrips;
-    if (expiresAt - now < timing.leaseNeededMs(longestMs)) return "no lease";
+    if (fence >= this.#fenceLimit || expiresAt - now < timing.leaseNeededMs(longestMs)) return;
     // The rest of a lease from before the current series of renewals may be too short for a command
     // to survive an outage.
     const isFresh = this.#lease.isRenewedSince(this.#heartbeats.renewingSince(now));
-    if (this.#ring.queue[0]!.isGuarded && !isFresh) return "no lease";
-    if (grants >= (grantsPerEpoch?.() ?? GRANTS_PER_EPOCH) - 1) {
-      RING_COVERAGE_POINTS.epochExhausted.hit();
-      this.#transport.location.retire(epoch);
-      return "epoch exhausted";
-    }
+    if (this.#ring.queue[0]!.isGuarded && !isFresh) return;
     assert(!this.#acceptor.isSuperseded(epoch), "a superseded token grants nothing");
-    assert(grants + 1 < GRANTS_PER_EPOCH, "a fencing number stays within its epoch");
     const { id } = this.#ring.grant();
-    this.#grant = { epoch, fence: fencingNumber(this.#ring.token!) };
+    this.#grant = { epoch, fence: this.#ring.token!.fence };
     outbox.granted(id, this.#grant.fence, expiresAt);
-    return "granted";
   }
 
   sendHeartbeatTo(to: ProcessId, now: Millis): void {
@@ -128,6 +136,7 @@ export class LeaseLayer {
     const { epoch } = this.#ring.token!;
     this.#transport.quorum.recordBroadcast(now);
     this.#heartbeats.recordSent(requestsLease, now);
+    if (requestsLease) this.#acceptor.reserveFences(this.#fenceLimit);
     broadcast(this.#createHeartbeat(requestsLease, now), this.#context);
     // A superseded token may only be used until its current lease expires.
     if (!requestsLease || this.#acceptor.isSuperseded(epoch)) return;
@@ -146,6 +155,7 @@ export class LeaseLayer {
       incarnation: this.#context.incarnation,
       sentAt: now,
       isLease: requestsLease,
+      fenceLimit: this.#fenceLimit,
       fence: this.fence,
       hasQuorum: this.#transport.quorum.hasQuorum !== false,
     };
@@ -153,7 +163,7 @@ export class LeaseLayer {
 
   /** Handles the reply to a heartbeat, which may extend the lease. */
   receiveHeartbeatAck(from: ProcessId, message: HeartbeatAck, now: Millis): void {
-    const { epoch, incarnation, sentAt, isLease } = message;
+    const { epoch, incarnation, sentAt, isLease, fenceLimit } = message;
     if (incarnation !== this.#context.incarnation || sentAt > now || this.#ring.isLeaving) return;
     const { location, reachability } = this.#transport;
     if (reachability.recordAckedHeartbeat(from, sentAt, now)) {
@@ -161,7 +171,8 @@ export class LeaseLayer {
     }
     // The token may have moved on, and be back before the next renewal is due.
     const token = this.#ring.token ?? location.latestVersion;
-    if (isLease && epoch === token.epoch) this.#recordSupport(epoch, from, sentAt);
+    const isCurrent = epoch === token.epoch && fenceLimit === this.#fenceLimit;
+    if (isLease && isCurrent) this.#recordSupport(epoch, from, sentAt);
   }
 
   #recordSupport(epoch: number, node: ProcessId, sentAt: Millis): void {
@@ -201,9 +212,9 @@ export class LeaseLayer {
   /** @param isCurrent Whether the heartbeat is for the latest token version seen. */
   receiveHeartbeat(from: ProcessId, message: Heartbeat, isCurrent: boolean, now: Millis): void {
     const { outbox, rules, timing } = this.#context;
-    const { epoch, incarnation, sentAt, fence } = message;
+    const { epoch, incarnation, sentAt, fence, fenceLimit } = message;
     const isLease = message.isLease && !rules.mustStepDown(message.hasQuorum, fence !== null);
-    const reply: HeartbeatAck = { type: "support", epoch, incarnation, sentAt, isLease };
+    const reply: HeartbeatAck = { type: "support", epoch, incarnation, sentAt, isLease, fenceLimit };
     if (isCurrent) {
       this.#heartbeats.recordReceived(now);
       if (fence !== null && this.#ring.queue.length > 0) outbox.busy(from, fence);
@@ -212,7 +223,10 @@ export class LeaseLayer {
       if (isLease) this.#support = { to: from, reply, sentAt: now, resendAt };
       else if (fence === null) this.#support = null;
     }
-    if (isLease) this.#acceptor.support(epoch, false, now);
+    if (isLease) {
+      this.#acceptor.reserveFences(fenceLimit);
+      this.#acceptor.support(epoch, false, now);
+    }
     outbox.send(from, reply);
   }
 

@@ -10,10 +10,6 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 /** The maximum number of machines in a machines file. */
 export const MAX_NODES = 64;
 
-/** A new epoch starts after this many grants. */
-export const GRANTS_PER_EPOCH = 1_000_000_000;
-
-/** The highest epoch for which a fencing number is still a safe integer. */
 export const MAX_EPOCH = 9_000_000;
 
 export const MAX_INCARNATION = 0xffff_ffff;
@@ -41,8 +37,8 @@ export interface Token {
    * continues from the highest value that its voters have seen.
    */
   readonly sequence: number;
-  /** The number of grants in this epoch. */
-  readonly grants: number;
+  /** The fencing number of the last grant, or the number that a new token continues from. */
+  readonly fence: number;
   readonly view: RingView;
   /** The nodes that are waiting for the token. */
   readonly waiting: readonly ProcessId[];
@@ -55,24 +51,14 @@ export interface Vote {
   readonly candidate: ProcessId;
 }
 
-/** Identifies a machine across lists, by its name and address. */
+/** Identifies a machine across lists, by its address. */
 export type MachineId = number;
 
 /** The machines listed in a machines file. */
 export type MachineList = readonly MachineId[];
 
-/** The maximum number of previous lists, and of IDs, that a node keeps. */
+/** The maximum number of earlier lists that a node keeps. */
 export const MAX_PREVIOUS_LISTS = 16;
-
-/** A node's durable state for changes of the machine list. See `list_layer.ts`. */
-export interface ListState<List = MachineList> {
-  /** Lists that the node has used, and that may still be able to grant the lock. */
-  readonly previous: readonly List[];
-  /** The epoch floor: all epochs that the node has seen in other lists are below it. */
-  readonly floor: number;
-  /** Whether the node has voted, supported a token or sent a report under its current list. */
-  readonly isUsed: boolean;
-}
 
 /** Passes the token. Only the given incarnation of the receiver may accept it. */
 export interface TokenMessage {
@@ -116,6 +102,8 @@ export interface Heartbeat {
    * epoch for one lease duration from receipt. The name is part of the protocol specification.
    */
   readonly isLease: boolean;
+  /** The highest fencing number that the requested lease covers. See `fencing.ts`. */
+  readonly fenceLimit: number;
   /** The fencing number of the current grant; null if the lock is free. */
   readonly fence: number | null;
   /** Whether a majority has replied to the sender recently. */
@@ -132,11 +120,25 @@ export interface HeartbeatAck {
   readonly incarnation: number;
   readonly sentAt: Millis;
   readonly isLease: boolean;
+  readonly fenceLimit: number;
 }
 
-/**
- * Requests a vote for creating this epoch's token, or a pre-vote: see {@linkcode createPreVote}.
- */
+/** Asks whether the receiver would vote, without committing it. Also serves as a probe. */
+export interface PreVoteRequest {
+  readonly type: "prevote";
+  /** The latest version of the token that the sender has seen. */
+  readonly lastToken: TokenVersion;
+}
+
+export interface PreVoteReply {
+  readonly type: "prevoteReply";
+  /** The highest epoch that the sender has voted in or seen. */
+  readonly highestEpoch: number;
+  /** How long to wait before the sender would vote; 0 if it would now. */
+  readonly waitMs: Millis;
+}
+
+/** Requests a vote for creating this epoch's token. */
 export interface Propose {
   readonly type: "propose";
   readonly epoch: number;
@@ -155,17 +157,18 @@ export interface TokenVersion {
 export interface PromiseMessage {
   readonly type: "promise";
   /**
-   * The candidate that gets the vote. Only sent in encrypted rings, where an attacker on the
-   * network could otherwise redirect the promise to another candidate, so that both candidates
-   * would create a token.
+   * The candidate that gets the vote. An attacker on the network could otherwise redirect the
+   * promise to another candidate, so that both candidates would create a token.
    */
-  readonly candidate?: ProcessId;
+  readonly candidate: ProcessId;
   readonly epoch: number;
   readonly incarnation: number;
   readonly next: ProcessId | null;
   /** The latest token version and view number that the voter has seen. */
   readonly lastToken: TokenVersion;
   readonly viewNumber: number;
+  /** No lease that the voter has supported covers a higher fencing number. */
+  readonly fenceLimit: number;
 }
 
 /** Refuses a vote, or reports that the receiver's token has been superseded. */
@@ -183,42 +186,53 @@ export interface Refuse {
 export interface ListQuery {
   readonly type: "query";
   readonly incarnation: number;
-  /** Whether the sender has previous lists. */
-  readonly isChanging: boolean;
+  /** The send time on the sender's clock. */
+  readonly sentAt: Millis;
+  /** Whether the receiver must commit itself to this list before it reports. */
+  readonly isBinding: boolean;
 }
 
-/** Confirms that the sender uses this list, and no longer supports a token of any other list. */
-export interface ListReport {
-  readonly type: "report";
-  /** The `incarnation` of the query. */
-  readonly toIncarnation: number;
-  readonly floor: number;
-  /** Whether the sender takes part in the ring and knows that the ring has been started. */
-  readonly isEstablished: boolean;
-  /** The sender's ID in this list and in earlier ones. */
-  readonly ids: readonly MachineId[];
-  /** The lists that may still grant the lock: the sender's previous ones, and its rivals'. */
-  readonly previous: readonly MachineList[];
+/** A list that may still be able to grant the lock. */
+export interface EarlierList {
+  readonly machines: MachineList;
+  /** Those that the sender speaks for: itself, and machines that its operator has declared dead. */
+  readonly gone: MachineList;
 }
 
-/**
- * The list in which a node has reported to a changing node, since it last took part in a ring:
- * only its `current` list, or some `other` one.
- */
-export type ReportedIn = "current" | "other";
-
-/** A ring that a node waits for. It is stored across restarts. */
-export interface Rival<Machine = MachineId> {
-  readonly sender: Machine;
-  readonly list: readonly Machine[];
+/** What a node that runs with this list says about itself. */
+export interface NodeReport {
+  /** See `ListState`. */
+  readonly stateId: number;
+  readonly hasTakenPart: boolean;
+  /** The node's preferred successor; null if the user hasn't chosen one. */
+  readonly next: ProcessId | null;
+  /** The highest epoch that the node has seen or campaigned for. */
+  readonly highestEpoch: number;
+  /** The ring's fencing numbers must continue above this. */
+  readonly fenceLimit: number;
+  /** How long an earlier lease may last; 0 if the node knows of no earlier ring. */
   readonly leaseMs: Millis;
-  /** Whether the node's own ring had been running. */
-  readonly isYielding: boolean;
-  /** Whether the sender has had a quorum; true by default. */
-  readonly hasQuorum?: boolean | undefined;
-  /** The machines of the list that have said that they stopped, or were declared dead. */
-  readonly stopped?: readonly Machine[] | undefined;
+  readonly previous: readonly EarlierList[];
 }
+
+/** The reply to a query, whose fields it echoes. */
+export interface ListReport extends NodeReport, Omit<ListQuery, "type"> {
+  readonly type: "report";
+}
+
+/** The result of starting a ring with a list. See `start_rule.ts`. */
+export interface RingStart {
+  /** The `stateId` of each node that was counted. */
+  readonly stateIds: readonly number[];
+  /** The machines that the operator chose to start without. */
+  readonly absent: MachineList;
+  /** The epoch floor: all earlier epochs are below it. */
+  readonly floor: number;
+  readonly fenceLimit: number;
+}
+
+/** Whether a node is `waiting` for a start, or its ring is `started`, or it also has a `quorum`. */
+export type RingPhase = "waiting" | "started" | "quorum";
 
 /** Every message that nodes exchange. */
 export type RingMessage =
@@ -230,41 +244,18 @@ export type RingMessage =
   | { readonly type: "leave"; readonly incarnation: number }
   | Heartbeat
   | HeartbeatAck
+  | PreVoteRequest
+  | PreVoteReply
   | Propose
   | PromiseMessage
   | Refuse
   | ListQuery
   | ListReport
-  /** The operator has declared these machines of another ring dead. */
-  | { readonly type: "dead"; readonly ids: readonly MachineId[] };
-
-/** The epoch that marks a proposal as a pre-vote. */
-export const PRE_VOTE_EPOCH = 1;
-
-/**
- * Returns a message that asks whether the receiver would vote, without committing the receiver to a
- * vote. The message is a proposal for an epoch that has already ended, so every release replies
- * with `refuse`; a `waitMs` of 0 means yes. The message also serves as a probe.
- */
-export function createPreVote(incarnation: number, latestVersion: TokenVersion): Propose {
-  const lastToken = latestVersion.epoch >= PRE_VOTE_EPOCH
-    ? latestVersion
-    : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
-  return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, lastToken };
-}
-
-/**
- * Returns whether a proposal is a pre-vote, that is, for an epoch that its sender has already seen.
- */
-export function isPreVote({ epoch, lastToken }: Propose): boolean {
-  return epoch <= lastToken.epoch;
-}
-
-/** Returns the fencing number, which increases with every grant and is never reset. */
-export function fencingNumber({ epoch, grants }: Pick<Token, "epoch" | "grants">): number {
-  return epoch * GRANTS_PER_EPOCH + grants;
-}
+  | ({ readonly type: "started" } & RingStart);
 
 export const MIN_LEASE_MS: Millis = 300;
-export const DEFAULT_LEASE_MS: Millis = 1500;
+/** A command survives an outage of nearly half a lease. A crashed holder blocks for a whole one. */
+export const DEFAULT_LEASE_MS: Millis = 10_000;
+/** The default if all nodes run on one computer, where no network can fail. */
+export const LOOPBACK_LEASE_MS: Millis = 1500;
 export const MAX_LEASE_MS: Millis = 600_000;

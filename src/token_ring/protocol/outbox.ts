@@ -4,15 +4,8 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type {
-  ListQuery,
-  MachineId,
-  RingMessage,
-  RingView,
-  Rival,
-  Token,
-  Vote,
-} from "./messages.ts";
+import type { RingMessage, RingView, Token, Vote } from "./messages.ts";
+import type { ListState } from "./state_file.ts";
 
 /** Identifies a lock request at one node. */
 export type LockRequestId = number;
@@ -26,24 +19,12 @@ export interface LockRequest {
 export interface TokenRingOutbox {
   /** Sends a datagram to another node. It may be lost, duplicated, delayed or reordered. */
   send(to: ProcessId, message: RingMessage): void;
-  /** Sends a query to a machine of another ring's list, unless this node's file has its address. */
-  sendToOtherRing?(to: MachineId, query: ListQuery): void;
   /** Stores a vote, which must be durable before any later message is sent. */
   storeVote(vote: Vote): void;
-  /**
-   * Stores durably that the current list is in use, with this epoch floor.
-   *
-   * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
-   */
-  storeList(floor: number, isComplete: boolean): void;
-  /** Stores durably that the node reports to a changing node, until a change is complete. */
-  storeReported?(): void;
-  /** Stores durably which rings the node waits for, until a change is complete. */
-  storeRivals?(rivals: readonly Rival[]): void;
-  /** The ring's first token was created with this node's vote, although these machines were silent. */
-  startedWithout?(absent: readonly ProcessId[]): void;
-  /** The ring that this node waited for is gone, and the node takes part again. */
-  otherRingGone?(): void;
+  /** Likewise, stores the highest fencing number that a lease supported here may cover. */
+  storeFenceLimit(fenceLimit: number): void;
+  /** Likewise, stores the state of `list_layer.ts`. */
+  storeListState(state: ListState): void;
   tokenArrived(token: Token): void;
   viewChanged(view: RingView): void;
   /**

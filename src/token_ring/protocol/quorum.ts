@@ -28,7 +28,6 @@ export class QuorumChecker {
   readonly #repliesNeeded: number;
   readonly #intervalMs: Millis;
   #hasQuorum: boolean | null = null;
-  #firstQuorumAt: Millis | null = null;
   /** The start of the current check; null between checks. */
   #checkStartedAt: Millis | null = null;
   #retries = 0;
@@ -56,11 +55,6 @@ export class QuorumChecker {
   /** When `tick` must be called next. */
   get deadline(): Millis {
     return this.#deadline;
-  }
-
-  /** Returns how long ago this process first had a quorum; 0 if it never had one. */
-  ageMs(now: Millis): Millis {
-    return now - (this.#firstQuorumAt ?? now);
   }
 
   /** Starts the periodic checks once the ring has been started. Later calls do nothing. */
@@ -110,8 +104,7 @@ export class QuorumChecker {
 
   #setHasQuorum(hasQuorum: boolean, now: Millis): void {
     if (hasQuorum === this.#hasQuorum) return;
-    if (hasQuorum) this.#firstQuorumAt ??= now;
-    else RING_COVERAGE_POINTS.majorityLost.hit();
+    if (!hasQuorum) RING_COVERAGE_POINTS.majorityLost.hit();
     this.#hasQuorum = hasQuorum;
     const since = hasQuorum
       ? now - this.#context.timing.quorumCheckIntervalMs

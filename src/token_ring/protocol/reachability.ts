@@ -7,8 +7,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Acceptor } from "./acceptor.ts";
-import { createPreVote, type Propose } from "./messages.ts";
+import type { PreVoteRequest, Propose } from "./messages.ts";
 import type { RingContext } from "./ring_options.ts";
 import { RoundTrips } from "./round_trips.ts";
 import type { TokenLocation } from "./token_location.ts";
@@ -34,17 +33,13 @@ interface PeerState {
 export class Reachability {
   readonly #context: RingContext;
   readonly #location: TokenLocation;
-  readonly #acceptor: Acceptor;
   readonly roundTrips: RoundTrips;
   readonly #peers: PeerState[];
-  #lastMessageAt: Millis;
 
-  constructor(context: RingContext, location: TokenLocation, acceptor: Acceptor, now: Millis) {
+  constructor(context: RingContext, location: TokenLocation ) {
     this.#context = context;
     this.#location = location;
-    this.#acceptor = acceptor;
     this.roundTrips = new RoundTrips(context.size, context.timing.roundTripMaxMs);
-    this.#lastMessageAt = now;
     this.#peers = Array.from({ length: context.size }, () => ({
       repliedAt: -Infinity,
       unansweredCount: 0,
@@ -58,20 +53,13 @@ export class Reachability {
   probe(node: ProcessId, now: Millis): void {
     if (now < this.retryAt(node)) return;
     this.recordRequest(node, now);
-    this.propose(node, createPreVote(this.#context.incarnation, this.#location.latestVersion), now);
+    this.propose(node, { type: "prevote", lastToken: this.#location.latestVersion }, now);
   }
 
   /** Sends a request for a vote or pre-vote, and times its round trip. */
-  propose(node: ProcessId, message: Propose, now: Millis): void {
-    const { leaseMs, outbox, rules } = this.#context;
-    const silentLeases = Math.floor((now - this.#lastMessageAt) / leaseMs);
-    if (rules.withholdsPreVotes(this.#acceptor.highestEpoch, silentLeases)) return;
+  propose(node: ProcessId, message: Propose | PreVoteRequest, now: Millis): void {
     this.roundTrips.recordProbe(node, now);
-    outbox.send(node, message);
-  }
-
-  recordMessage(now: Millis): void {
-    this.#lastMessageAt = now;
+    this.#context.outbox.send(node, message);
   }
 
   recordRequest(node: ProcessId, now: Millis): void {

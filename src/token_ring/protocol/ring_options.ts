@@ -6,32 +6,20 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { SIGTERM_LEASE_FRACTION } from "./guard_deadline.ts";
-import {
-  type ListState,
-  type MachineId,
-  PRE_VOTE_EPOCH,
-  type ReportedIn,
-  type RingView,
-  Rival,
-  type Vote,
-} from "./messages.ts";
+import type { RingView, Vote } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
+import type { Lines, ListState } from "./state_file.ts";
 
-/** A node's history of machine lists at start-up. */
-export interface ListHistory extends ListState {
-  /** The node's own ID in the current list and in earlier ones. */
-  readonly ids: readonly MachineId[];
-  /** Machines of previous lists that an operator has declared dead. */
-  readonly deadIds: readonly MachineId[];
-  /** The longest lease of the previous lists, if it is longer than the node's own. */
-  readonly previousLeaseMs?: Millis | undefined;
-  /**
-   * Maps machines of previous lists to the machines of the current list that took over their
-   * addresses.
-   */
-  readonly replacements?: ReadonlyMap<MachineId, MachineId>;
-  readonly rivals?: readonly Rival[] | undefined;
-  readonly reportedIn?: ReportedIn | undefined;
+/** What a node needs to know in order to start or join a ring with its list of machines. */
+export interface ListHistory {
+  /** The machines file, by node. */
+  readonly lines: Lines;
+  /** The state last passed to `storeListState`. */
+  readonly state: ListState;
+  /** The names of the machines of earlier lists that an operator has declared dead. */
+  readonly deadNames: readonly string[];
+  /** Returns the time of day. It only matters for fencing numbers if state files are lost. */
+  readonly unixTimeMs: () => Millis;
 }
 
 /** `leaseMs` and `idleHoldMs` must be the same on all nodes. */
@@ -55,25 +43,17 @@ export interface TokenRingOptions {
   readonly vote: Vote;
   /** Whether a previous process may have promised support in the last `leaseMs`. */
   readonly isQuarantined: boolean;
-  /** Omit it if the list of machines never changes. */
+  /** The limit last passed to `storeFenceLimit`; 0 by default. */
+  readonly fenceLimit?: number;
+  /** Omit it if the list of machines never changes, and no state is ever lost. */
   readonly history?: ListHistory;
-  /**
-   * Tokens that this node creates have a higher epoch than this value, which comes from other rings
-   * on the same machine. Other nodes' tokens are unaffected.
-   */
-  readonly otherRingsEpochFloor?: number;
-  /**
-   * A node that has never voted waits up to this long for a message from every machine before it
-   * creates a token, because silent machines may be using another list. 0 by default.
-   */
-  readonly firstTokenDelayMs?: Millis;
-  /** The machines that a ring's first token needs; a majority by default. See `start_quorum.ts`. */
+  /** The machines that a start of the ring needs; all by default. See `start_rule.ts`. */
   readonly startQuorum?: "majority" | "all";
   /**
-   * Returns after how many grants a new epoch starts. `GRANTS_PER_EPOCH` is the default and the
-   * maximum; the simulator lowers it for a part of a run.
+   * Returns how many fencing numbers a lease reserves. `FENCE_BLOCK` is the default; the simulator
+   * lowers it for a part of a run.
    */
-  readonly grantsPerEpoch?: () => number;
+  readonly fenceBlock?: () => number;
 }
 
 /** A node's options, and the environment in which all its parts run. */
@@ -182,19 +162,14 @@ export function computeRingTiming(leaseMs: Millis) {
     retryMs: leaseMs / 10,
     /** A leaving node exits after this time even if the others haven't noticed. */
     leaveTimeoutMs: leaseMs * 0.6,
-    /**
-     * A node that has never voted waits this long before creating a token, so that it can discover
-     * a ring that uses another list.
-     */
-    discoveryDelayMs: 80,
-    /** A node that has waited this long for the start quorum reports that it has no quorum. */
+    /** Nodes that complete a start at the same moment spread their campaigns over this time. */
+    startSpreadMs: 160,
+    /** A node that has waited this long for a start reports that it has no quorum. */
     startWaitMs: 1500,
     /** Retransmission intervals for token requests (`want`) and join requests (`hello`). */
     wantFirstMs: 50,
     wantMaxMs: 400,
     helloMs: 500,
-    /** The interval for `hello` during `firstTokenDelayMs`. */
-    firstHelloMs: 100,
     /**
      * A requested token circles the ring within this time, unless the lock is held or latency is
      * high.
@@ -220,19 +195,9 @@ export const RING_RULES = {
   votesNeeded: majoritySize,
   /** Whether `epoch` is superseded, given the highest epoch that a node has seen or voted in. */
   isSuperseded: (epoch: number, highestEpoch: number): boolean => epoch < highestEpoch,
-  /**
-   * Before the first epoch there is no token to disturb. But a vote binds its voter to the list of
-   * machines, which the user may want to shorten if too few of them are running.
-   */
-  needsPreVotes: (lastEpoch: number, runningCount: number, votesNeeded: number): boolean =>
-    votesNeeded > 1 && (lastEpoch > 0 || runningCount < votesNeeded),
-  /**
-   * A node of an older release that has voted for this node in the first epoch treats each pre-vote
-   * as a new proposal, and postpones its campaign. So while this node receives nothing, it
-   * withholds pre-votes during every second lease period.
-   */
-  withholdsPreVotes: (highestEpoch: number, silentLeases: number): boolean =>
-    highestEpoch <= PRE_VOTE_EPOCH && silentLeases % 2 === 1,
+  /** Before the first epoch there is no token to disturb. */
+  needsPreVotes: (lastEpoch: number, votesNeeded: number): boolean =>
+    votesNeeded > 1 && lastEpoch > 0,
   /**
    * Only the first vote in an epoch postpones the voter's own campaign. A candidate that can't
    * receive the vote retries forever, and would otherwise keep the voter from campaigning.

@@ -69,6 +69,13 @@ export function sortIntoRingOrder(members: readonly RingMember[]): RingMember[] 
   return ring;
 }
 
+/** Returns the members whose preferred successor is a member too, but can't follow them. */
+export function findOverruledMembers(members: readonly RingMember[]): RingMember[] {
+  return sortIntoRingOrder(members).filter(({ next }, i, ring) =>
+    ring.some(({ node }) => node === next) && ring[(i + 1) % ring.length]!.node !== next
+  );
+}
+
 /** Maps each member to its preferred successor, where the preference can be honored. */
 function preferredSuccessors(sortedMembers: readonly RingMember[]): Map<RingMember, RingMember> {
   const successors = new Map<RingMember, RingMember>();

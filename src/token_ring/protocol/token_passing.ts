@@ -92,7 +92,7 @@ export class TokenPassing {
   grant(): LockRequest {
     assert(this.#token !== null, "only the node that has the token grants the lock");
     assert(this.#holder === null, "a node grants the lock to one request at a time");
-    this.#token = { ...this.#token, grants: this.#token.grants + 1 };
+    this.#token = { ...this.#token, fence: this.#token.fence + 1 };
     this.#dueCount--;
     return this.#holder = this.#queue.shift()!;
   }

@@ -5,13 +5,13 @@
  * Le Lann's ring loses its token in a crash, and regenerating the token during a partition yields
  * two tokens. Here, the owner uses the lock only while it also holds a lease from a majority
  * (`lease_layer.ts`), and each token belongs to an epoch that a majority of all machines has voted
- * for (`election_layer.ts`). `list_layer.ts` keeps that safe when the list of machines changes.
+ * for (`election_layer.ts`). `list_layer.ts` keeps that safe when the list of machines changes,
+ * or a machine loses its state.
  *
- * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `maySwitchStoppedMachines`,
- *   `startWait`, `ageMs`, `isNeeded`.
- * - Network input: `receive`, `onOtherList`, `onStopNotice`.
- * - Input from the disk: `addStoppedMachine`.
- * - User commands: `start`, `requireStartQuorum`, `declareDead`, `lock`, `unlock`, `leave`.
+ * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `isChangingList`,
+ *   `phase`, `removedLines`, `isNeeded`.
+ * - Network input: `receive`, `onOtherList`.
+ * - User commands: `start`, `allowMajorityStart`, `declareDead`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
  *
  * Times are in milliseconds on each node's own monotonic clock.
@@ -23,19 +23,18 @@ import { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { ElectionLayer } from "./election_layer.ts";
 import { LeaseLayer } from "./lease_layer.ts";
-import { ListLayer, type ListWait, type StoppedMachine } from "./list_layer.ts";
+import { ListLayer, type ListWait } from "./list_layer.ts";
 import type { NextHop } from "./membership.ts";
 import type {
   Heartbeat,
   Hello,
-  MachineId,
   RingMessage,
+  RingPhase,
   Token,
   TokenMessage,
   Want,
 } from "./messages.ts";
-import type { OtherRing } from "./other_rings.ts";
-import { broadcast, type LockRequestId, type TokenRingOutbox } from "./outbox.ts";
+import type { LockRequestId, TokenRingOutbox } from "./outbox.ts";
 import {
   computeRingTiming,
   RING_RULES,
@@ -45,6 +44,7 @@ import {
   type TokenRingOptions,
   type TokenRingStatus,
 } from "./ring_options.ts";
+import type { Lines } from "./state_file.ts";
 import type { Handover } from "./token_location.ts";
 import { TokenPassing } from "./token_passing.ts";
 import { TokenTransport } from "./token_transport.ts";
@@ -56,7 +56,7 @@ export class TokenRing {
   readonly #transport: TokenTransport;
   readonly #leases: LeaseLayer;
   readonly #elections: ElectionLayer;
-  readonly #lists: ListLayer;
+  readonly #lists: ListLayer | undefined;
 
   constructor(
     options: TokenRingOptions,
@@ -69,21 +69,23 @@ export class TokenRing {
     const context = this.#context = { ...options, outbox, random, rules, timing };
     const ring = this.#ring = new TokenPassing(options.self, options.idleHoldMs);
     const acceptor = this.#acceptor = new Acceptor(context, now);
-    const transport = this.#transport = new TokenTransport(context, ring, acceptor, now);
+    const transport = this.#transport = new TokenTransport(context, ring, now);
     const leases = this.#leases = new LeaseLayer(context, ring, acceptor, transport);
-    const lists = this.#lists = new ListLayer(context, acceptor, transport.quorum, now);
-    this.#elections = new ElectionLayer(context, ring, acceptor, transport, leases, lists, now);
+    this.#elections = new ElectionLayer(context, ring, acceptor, transport, leases, now);
+    const highestEpoch = () => this.#elections.highestEpoch;
+    this.#lists = options.history &&
+      new ListLayer(context, options.history, acceptor, transport.quorum, highestEpoch, now);
+    if (this.isStarted && this.listWait === null) transport.quorum.start(now);
   }
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#transport.hasLeft) return Infinity;
-    if (this.listWait !== null) return Math.min(this.#lists.deadline, this.#leases.expiresAt);
+    if (this.listWait !== null) return this.#lists!.deadline;
     return Math.min(
       this.#transport.deadline(this.isStarted),
       this.#leases.deadline,
       this.#elections.deadline,
-      this.#lists.deadline,
     );
   }
 
@@ -115,31 +117,28 @@ export class TokenRing {
 
   /** Why the node can't take part in the ring yet; null if it can. */
   get listWait(): ListWait | null {
-    return this.#lists.waitReason;
+    return this.#lists?.waitReason ?? null;
   }
 
-  /** Whether the state files of stopped machines may be switched to this node's list. */
-  get maySwitchStoppedMachines(): boolean {
-    return this.#lists.maySwitchStoppedMachines;
+  /** Whether the node waits for a start that follows an earlier one, as after a change of the list. */
+  get isChangingList(): boolean {
+    return this.#lists?.isChanging ?? false;
   }
 
-  /** The machines that the ring's first token still waits for, with the start quorum `all`. */
-  get startWait(): readonly ProcessId[] {
-    return this.#lists.startQuorum.missing;
+  /** What the node tells other rings about itself. */
+  get phase(): RingPhase {
+    if (this.listWait !== null) return "waiting";
+    return this.#transport.quorum.hasQuorum ? "quorum" : "started";
+  }
+
+  /** The machines of earlier lists that an operator can declare dead. */
+  get removedLines(): Lines {
+    return this.#lists?.removedLines ?? [];
   }
 
   /** Whether a token is known to exist or has been requested. */
   get isStarted(): boolean {
-    return this.#elections.isStarted;
-  }
-
-  /**
-   * Returns the age to announce to other rings; null if this node can't grant the lock. Only older
-   * releases compare ages.
-   */
-  ageMs(now: Millis): Millis | null {
-    const { quorum } = this.#transport;
-    return quorum.hasQuorum && this.listWait === null ? quorum.ageMs(now) : null;
+    return this.#elections.isStarted || (this.#lists?.isStarted ?? false);
   }
 
   /** Returns whether another machine is expected to send something, but may not be doing so. */
@@ -160,20 +159,21 @@ export class TokenRing {
 
   /** Requests the creation of a token. Does nothing if one exists. */
   start(now: Millis): void {
-    this.#elections.start(now);
+    if (this.listWait === null) this.#elections.start(now);
+    else this.#lists!.requestStart();
     this.#advance(now);
   }
 
-  /** Switches to the start quorum `all`. Does nothing if the ring has had a token. */
-  requireStartQuorum(now: Millis): void {
-    this.#lists.startQuorum.require();
+  /** Switches to the start quorum `majority`. */
+  allowMajorityStart(now: Millis): void {
+    this.#lists?.allowMajority();
     this.#advance(now);
   }
 
-  /** Tells all nodes that these machines no longer run in the other ring. */
-  declareDead(ids: readonly MachineId[], now: Millis): void {
-    this.#lists.declareDead(ids, now);
-    broadcast({ type: "dead", ids }, this.#context);
+  /** Takes the operator's word that these machines of earlier lists have stopped for good. */
+  declareDead(names: readonly string[], now: Millis): void {
+    this.#lists?.declareDead(names, now);
+    this.#advance(now);
   }
 
   /**
@@ -224,9 +224,22 @@ export class TokenRing {
   /** Handles a well-formed datagram. */
   receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (this.#transport.hasLeft) return;
-    this.#transport.reachability.recordMessage(now);
-    const isFirstFromSender = this.#elections.recordMessage(from, now);
-    if (!this.#lists.admit(from, message)) return;
+    if (message.type === "query") this.#lists?.receiveQuery(from, message, now);
+    else if (message.type === "report") this.#lists?.receiveReport(from, message, now);
+    else if (message.type === "started") {
+      if (this.#lists?.receiveStart(message)) this.#elections.startJoined(now);
+    } else if (this.listWait === null) this.#receiveInRing(from, message, now);
+    this.#advance(now);
+  }
+
+  /** Handles the list of a node with other machines or another lease. */
+  onOtherList(lines: Lines, leaseMs: Millis, phase: RingPhase, now: Millis): void {
+    if (this.#transport.hasLeft || phase === "waiting") return;
+    this.#lists?.receiveOtherList(lines, leaseMs, now);
+    this.#advance(now);
+  }
+
+  #receiveInRing(from: ProcessId, message: RingMessage, now: Millis): void {
     switch (message.type) {
       case "token":
         this.#receiveToken(from, message, now);
@@ -236,7 +249,6 @@ export class TokenRing {
         break;
       case "hello":
         this.#receiveHello(from, message, now);
-        if (isFirstFromSender) this.#transport.returnHello(from);
         break;
       case "want":
         if (!this.#transport.membership.includes(from, message.incarnation)) {
@@ -253,52 +265,22 @@ export class TokenRing {
       case "support":
         this.#leases.receiveHeartbeatAck(from, message, now);
         break;
+      case "prevote":
+        this.#elections.receivePreVote(from, message, now);
+        break;
+      case "prevoteReply":
+        this.#elections.receivePreVoteReply(from, message, now);
+        break;
       case "propose":
         this.#elections.receivePropose(from, message, now);
         break;
       case "promise":
-        if ((message.candidate ?? this.#context.self) !== this.#context.self) return;
+        if (message.candidate !== this.#context.self) return;
         this.#elections.receivePromise(from, message, now);
         break;
       case "refuse":
         this.#elections.receiveRefuse(from, message, now);
-        break;
-      case "dead":
-        this.#lists.declareDead(message.ids, now);
-        break;
-      case "query":
-        this.#lists.receiveQuery(from, message, now);
-        break;
-      case "report": {
-        this.#lists.receiveReport(from, message, now);
-        const deferred = this.#lists.startQuorum.receiveReport(from, message);
-        if (deferred !== null) this.receive(deferred.from, deferred.message, now);
-      }
     }
-    this.#advance(now);
-  }
-
-  /**
-   * Handles a message from a ring whose list overlaps this node's list. Returns whether the node
-   * yields because of it, so that the other nodes must hear of it too.
-   */
-  onOtherList(other: OtherRing, now: Millis): boolean {
-    if (this.#transport.hasLeft || (other.hasQuorum && this.#ring.isLeaving)) return false;
-    const isYielding = this.#lists.receiveOtherList(other, now);
-    this.#advance(now);
-    return isYielding;
-  }
-
-  /** Like `onOtherList`, for a node that says that it has stopped. */
-  onStopNotice(sender: MachineId, now: Millis): boolean {
-    return this.#lists.receiveStopNotice(sender, now);
-  }
-
-  /** Handles a stopped machine of a previous list whose state file was switched to this list. */
-  addStoppedMachine(machine: StoppedMachine, now: Millis): void {
-    if (this.#transport.hasLeft) return;
-    this.#lists.addStoppedMachine(machine, now);
-    this.#advance(now);
   }
 
   #receiveToken(from: ProcessId, { toIncarnation, token }: TokenMessage, now: Millis): void {
@@ -322,7 +304,6 @@ export class TokenRing {
 
   #receiveHeartbeat(from: ProcessId, message: Heartbeat, now: Millis): void {
     if (this.#elections.refuseIfSuperseded(from, message.epoch)) return;
-    this.#lists.markEstablished(now);
     const isCurrent = !this.#transport.location.isOutdated(message);
     if (isCurrent) {
       this.#elections.receiveHeartbeat(message, now);
@@ -336,14 +317,11 @@ export class TokenRing {
   /** Does whatever is due. Runs after each input. Each step acts on what the earlier ones left. */
   #advance(now: Millis): void {
     if (this.#transport.hasLeft) return;
-    // What has expired comes first, because it expires during a list change too.
+    // A wait that ends here lets the steps below run at once.
+    if (this.#lists?.advance(now)) this.#elections.startCompleted(now);
+    if (this.listWait !== null) return;
     this.#elections.forgetSilentOwner(now);
     this.#leases.revokeIfExpired(now);
-    // While another list may grant the lock, this node takes no part in the ring. A wait that ends
-    // here lets the steps below run at once.
-    if (this.#lists.advanceChange(now)) this.#elections.resume(now);
-    if (this.listWait !== null) return;
-    this.#lists.advanceStartWait(now);
     // Probes and support are due whether or not the token is here.
     this.#transport.quorum.tick(this.#transport.location.fence !== null, now);
     this.#leases.retransmitSupport(now);
@@ -360,15 +338,13 @@ export class TokenRing {
       this.#runOwner(now);
     }
     // Only now is it known whether the node lacks the token, and so must ask for it.
-    this.#transport.announce(this.isStarted, this.#elections.isFirstTokenDelayed(now), now);
-    this.#elections.reportAbsentNodes(now);
+    this.#transport.announce(this.isStarted, now);
     // Leaving comes last, so that the node has had its chance to pass the token on.
     this.#transport.leaveIfOverdue(now);
   }
 
   /** Takes ownership of a token that was received or created here. */
   protected takeToken(token: Token, now: Millis, idleHoldMs?: Millis): void {
-    this.#lists.markEstablished(now);
     this.#elections.tokenArrived(token, now);
     this.#leases.tokenArrived(now);
     this.#ring.receive(token, now, idleHoldMs);
@@ -385,7 +361,7 @@ export class TokenRing {
     const hop = this.#transport.isSteppingDown ? this.#transport.stepDown(now) : this.#step(now);
     if (hop === null) {
       if (!this.#transport.isSteppingDown) this.#elections.resetTimer(now);
-      return this.#elections.dropSupersededToken(now); // Its epoch may have run out of grants.
+      return;
     }
     const keptToken = this.#transport.send(this.#ring.pass(), hop, now);
     if (keptToken === null) return this.#elections.resetTimer(now);

@@ -8,7 +8,6 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Membership, type NextHop } from "./membership.ts";
@@ -34,15 +33,14 @@ export class TokenTransport {
   #leaveDeadline: Millis = Infinity;
   #hasLeft = false;
 
-  constructor(context: RingContext, ring: TokenPassing, acceptor: Acceptor, now: Millis) {
+  constructor(context: RingContext, ring: TokenPassing, now: Millis) {
     this.#context = context;
     this.#ring = ring;
     this.location = new TokenLocation(context.self, ring);
-    this.reachability = new Reachability(context, this.location, acceptor, now);
+    this.reachability = new Reachability(context, this.location);
     this.quorum = new QuorumChecker(context, this.reachability);
     this.membership = new Membership(context, this.reachability);
     this.announcements = new Announcements(context.timing, now);
-    if (context.vote.epoch > 0) this.quorum.start(now);
   }
 
   /** Returns when the next timer is due. */
@@ -167,11 +165,11 @@ export class TokenTransport {
   }
 
   /** Sends the token. If there is no other member, returns it, unless this node is leaving. */
-  send({ epoch, sequence, grants }: Token, { view, to }: NextHop, now: Millis): Token | null {
+  send({ epoch, sequence, fence }: Token, { view, to }: NextHop, now: Millis): Token | null {
     const isWaiting = this.#ring.queue.length > 0;
     const wantsItBack = isWaiting || this.announcements.expectsRequest(now);
     const waiting = this.membership.waitingAmong(view.members, wantsItBack, now);
-    const token = { epoch, sequence, grants, view, waiting };
+    const token = { epoch, sequence, fence, view, waiting };
     if (to !== null) {
       this.membership.clearTokenRequests(waiting);
       this.membership.adopt(view, epoch);
@@ -216,7 +214,7 @@ export class TokenTransport {
    * Repeats token requests (`want`) and join requests (`hello`) as they are due. A node without a
    * quorum doesn't request the token.
    */
-  announce(isStarted: boolean, isFirstTokenDelayed: boolean, now: Millis): void {
+  announce(isStarted: boolean, now: Millis): void {
     if (this.#ring.token !== null || this.#hasLeft || this.isSteppingDown) return;
     if (this.#ring.queue.length === 0) this.announcements.stopWanting();
     else if (now >= this.announcements.wantAt && isStarted) {
@@ -224,7 +222,7 @@ export class TokenTransport {
       broadcast(this.#announcement("want"), this.#context);
     }
     if (now < this.announcements.helloAt || !this.#isJoining) return;
-    this.announcements.sentHello(isFirstTokenDelayed, now);
+    this.announcements.sentHello(now);
     broadcast(this.#announcement("hello"), this.#context);
   }
 
@@ -236,14 +234,6 @@ export class TokenTransport {
     if (this.quorum.isChecking || this.reachability.isSuspected(from, now)) {
       this.reachability.probe(from, now);
     }
-  }
-
-  /**
-   * Answers a machine's first `hello`. The machine may have started after our last one, and be
-   * waiting for a message from every machine.
-   */
-  returnHello(to: ProcessId): void {
-    if (this.#isJoining) this.#context.outbox.send(to, this.#announcement("hello"));
   }
 
   receiveTokenRequest(from: ProcessId, { incarnation, next }: Want, now: Millis): void {
@@ -282,7 +272,7 @@ export class TokenTransport {
     return this.#hasLeft;
   }
 
-  /** @param isSuspended Whether the node waits for a list change, and so can leave at once. */
+  /** @param isSuspended Whether the node waits for a start of the ring, and so can leave at once. */
   leave(isSuspended: boolean, now: Millis): void {
     const { incarnation, timing } = this.#context;
     this.#leaveDeadline = now + timing.leaveTimeoutMs;

@@ -8,7 +8,6 @@ import type { FaultSpan } from "../../history/network_trace.ts";
 import type { Link } from "../../simulation/simulator/fault_schedule.ts";
 import { regionLinks } from "../../simulation/simulator/regions.ts";
 import type { HolderCrash, Period, RingBounds } from "../history/ring_history.ts";
-import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { computeRingTiming, SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import {
   PLANNED_HOLD_LEASES,
@@ -45,13 +44,11 @@ const FAULT_FREE_LEASES = 2;
  *
  * @param maxDelayMs The longest delay of a datagram after healing.
  * @param processCount The number of processes that have run.
- * @param skippedEpochs How many epochs may be skipped because of dead machines.
  */
 export function ringBounds(
   options: RingSimulationOptions,
   maxDelayMs: Millis,
   processCount: number,
-  skippedEpochs: number,
 ): RingBounds {
   const { leaseMs, faults: { timerDelayMaxMs } } = options;
   const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = computeRingTiming(
@@ -66,7 +63,7 @@ export function ringBounds(
     // The first token request may arrive while the token is in flight, and be missed.
     wantDeliveryMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
     recoveryMs: crashRecoveryMs(options),
-    campaigns: { processes: processCount, backoffMs: campaignMinMs / SAFETY_FACTOR, skippedEpochs },
+    campaigns: { processes: processCount, backoffMs: campaignMinMs / SAFETY_FACTOR },
   };
 }
 
@@ -198,8 +195,8 @@ export function faultFreePeriods(
   spans: readonly FaultSpan[],
   options: RingSimulationOptions,
 ): Period[] {
-  const { leaseMs, startMaxMs, grantsPerEpoch } = options;
-  if (!isBenignNetwork(options) || grantsPerEpoch < GRANTS_PER_EPOCH) return [];
+  const { leaseMs, startMaxMs } = options;
+  if (!isBenignNetwork(options)) return [];
   const periods: Period[] = [];
   const settleMs = RECOVERY_LEASES * leaseMs;
   let since = startMaxMs + settleMs;

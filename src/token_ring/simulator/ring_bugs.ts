@@ -2,16 +2,19 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
-import type { OtherRing } from "../protocol/other_rings.ts";
+import { FENCE_BLOCK } from "../protocol/fencing.ts";
+import type { RingMessage, Token, Vote } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import {
+  type ListHistory,
   MAX_DRIFT,
   RING_RULES,
   type RingRules,
   type TokenRingOptions,
   type TokenRingStatus,
 } from "../protocol/ring_options.ts";
+import { machineIdOf } from "../protocol/start_rule.ts";
+import { isSameList } from "../protocol/state_file.ts";
 import type { Handover } from "../protocol/token_location.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFactory } from "./ring_simulation_options.ts";
@@ -182,14 +185,14 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new TrustsRepliesAfterSleep(...args),
   },
   {
-    // correct: a fencing number consists of the epoch and the grant's number within it.
+    // correct: a new token continues above all numbers that its voters have reserved.
     name: "fence-restarts",
     explanation:
       "fencing numbers count the grants of one token, and start again with the next token, so a " +
       "resource accepts late writes from a paused holder",
     caughtBy: "fencing",
     makeRing: withOutbox(({ granted }) => ({
-      granted: (request, fence, until) => granted(request, fence % GRANTS_PER_EPOCH, until),
+      granted: (request, fence, until) => granted(request, fence % FENCE_BLOCK, until),
     })),
   },
   {
@@ -201,7 +204,6 @@ const BUGS: readonly RingBug[] = [
     caughtBy: "majority",
     makeRing: withRules({
       needsPreVotes: () => false,
-      withholdsPreVotes: () => false,
       postponesCampaign: () => true,
     }),
   },
@@ -242,64 +244,74 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new PresumesRejectingDead(...args),
   },
   {
-    // correct: a node with a new list waits until a majority of the previous list's machines use
-    // the new list too.
+    // correct: a list only starts if it includes a majority of each earlier list.
     name: "previous-list-ignored",
     explanation:
       "a node with a new machines file doesn't wait for a majority of the previous one, so " +
       "during a rolling change each list has a holder",
     caughtBy: "exclusion",
-    makeRing: withChangedList(({ history }) => ({ history: { ...history!, previous: [] } })),
+    makeRing: withHistory((history) => {
+      const { state, lines } = history;
+      const list = isSameList(state.list, lines) ? state.list : [];
+      return { ...history, state: { ...state, list, previous: [] } };
+    }),
   },
   {
-    // correct: the epochs of a new list continue above those of the previous list.
+    // correct: a start continues above the fencing numbers of all machines, and above the clock.
     name: "new-list-forgets-epochs",
     explanation:
-      "a node with a new machines file forgets its votes, so fencing numbers start again when a " +
-      "machine is added or removed",
+      "a node with a new machines file starts its fencing numbers from the beginning, so they " +
+      "fall when a machine is added or removed",
     caughtBy: "fencing",
-    makeRing: withChangedList(({ history }) => ({
-      vote: { epoch: 0, candidate: 0 },
-      history: { ...history!, floor: 0 },
-    })),
+    makeRing: (options, ...rest) => {
+      const history = { ...options.history!, unixTimeMs: () => 0 };
+      const isChanged = !isSameList(history.state.list, history.lines);
+      return new TokenRing(isChanged ? { ...options, history, fenceLimit: 0 } : options, ...rest);
+    },
   },
   {
-    // correct: a node reports that it uses the new list only after its support for the old list's
-    // token has expired.
+    // correct: a start waits until the leases of earlier lists have expired.
     name: "new-list-forgets-support",
     explanation:
-      "a node with a new machines file doesn't wait until its support of the previous holder has " +
-      "expired, so the new list grants the lock while that holder's lease is valid",
+      "a new machines file takes effect before the previous holder's lease has expired, so the " +
+      "new list grants the lock while that lease is valid",
     caughtBy: "exclusion",
-    makeRing: withChangedList(() => ({ isQuarantined: false })),
+    makeRing: (...args) => new StartsBeforeExpiry(...args),
   },
   {
-    // correct: with the start quorum `all`, the first token needs every machine.
+    // correct: a start needs a second, binding report from every machine.
+    name: "report-not-repeated",
+    explanation:
+      "a machine counts for a new list without committing itself to it, so after an undone " +
+      "change it helps the old list to grant the lock too",
+    caughtBy: "exclusion",
+    makeRing: (...args) => new NeverCommits(...args),
+  },
+  {
+    // correct: by default, a start needs every machine.
     name: "start-quorum-ignored",
     explanation:
       "new machines that are a majority of their file start without hearing from the others, so " +
-      "a ring that grows has two holders with one fencing number",
-    caughtBy: "fencing",
+      "a ring that grows has two holders",
+    caughtBy: "exclusion",
     makeRing: (options, ...rest) => new TokenRing({ ...options, startQuorum: "majority" }, ...rest),
   },
   {
-    // correct: only the other ring's nodes, or the operator, can say that it has stopped.
-    name: "silent-ring-is-gone",
+    // correct: a node only takes part in a start that has counted its state file.
+    name: "counted-by-name",
     explanation:
-      "a node stops waiting for another ring after a lease of silence, so both rings grant the " +
-      "lock during a partition",
-    caughtBy: "defect",
-    makeRing: (...args) => new PresumesSilentRingGone(...args),
+      "a machine that has lost its state file rejoins at once under its name, so it votes for a " +
+      "new token although it has just supported the holder",
+    caughtBy: "exclusion",
+    makeRing: (...args) => new JoinsByName(...args),
   },
   {
-    // correct: the state file records the rings that a node waits for.
-    name: "other-ring-forgotten",
+    // correct: a start moves the fencing numbers up to the time of day.
+    name: "fence-without-clock",
     explanation:
-      "a restarted node forgets the ring that it was waiting for, so both rings grant the lock " +
-      "during a partition",
-    caughtBy: "defect",
-    makeRing: (options, ...rest) =>
-      new TokenRing({ ...options, history: { ...options.history!, rivals: [] } }, ...rest),
+      "a new ring counts its fencing numbers from 1, so they fall when all state files are lost",
+    caughtBy: "fencing",
+    makeRing: withHistory((history) => ({ ...history, unixTimeMs: () => 0 })),
   },
   {
     // correct: the holder renews its lease thirty times in each lease period.
@@ -322,20 +334,10 @@ function withRules(rules: Partial<RingRules>): RingFactory {
   return (...args) => new TokenRing(...args, { ...RING_RULES, ...rules });
 }
 
-/**
- * Returns a factory for the real protocol, with some options replaced at nodes that have a previous
- * list.
- */
-function withChangedList(
-  overrideOptions: (options: TokenRingOptions) => Partial<TokenRingOptions>,
-): RingFactory {
-  return (options, ...rest) => {
-    const hasPreviousList = (options.history?.previous.length ?? 0) > 0;
-    return new TokenRing(
-      hasPreviousList ? { ...options, ...overrideOptions(options) } : options,
-      ...rest,
-    );
-  };
+/** Returns a factory for the real protocol with its history replaced. */
+function withHistory(replace: (history: ListHistory) => ListHistory): RingFactory {
+  return (options, ...rest) =>
+    new TokenRing({ ...options, history: replace(options.history!) }, ...rest);
 }
 
 /** Returns a factory for the real protocol with some of its outputs replaced. */
@@ -364,7 +366,7 @@ class BuggyRing extends TokenRing {
       : [{ node: self, incarnation: toIncarnation, next }];
     const forged: Token = {
       ...token,
-      grants: 0,
+      fence: 0,
       waiting: [],
       view: { number: Math.max(1, view.number), members },
     };
@@ -434,24 +436,30 @@ class TrustsOwnersQuorum extends TokenRing {
 class PresumesRejectingDead extends TokenRing {
   rejected(to: ProcessId, message: RingMessage, now: Millis): void {
     if (message.type === "renew") {
-      const { epoch, incarnation, sentAt, isLease } = message;
-      this.receive(to, { type: "support", epoch, incarnation, sentAt, isLease }, now);
+      this.receive(to, { ...message, type: "support" }, now);
     }
   }
 }
 
-class PresumesSilentRingGone extends TokenRing {
-  #answeredAt: Millis = Infinity;
-
-  override onOtherList(other: OtherRing, now: Millis): boolean {
-    this.#answeredAt = now;
-    return super.onOtherList(other, now);
+class StartsBeforeExpiry extends TokenRing {
+  override receive(from: ProcessId, message: RingMessage, now: Millis): void {
+    super.receive(from, message.type === "report" ? { ...message, leaseMs: 0 } : message, now);
   }
+}
 
-  override tick(now: Millis): void {
-    super.tick(now);
-    const wait = this.listWait;
-    if (wait?.reason === "other-list") this.declareDead(wait.missing, this.#answeredAt);
+/** Takes every report for a binding one, and answers no query as one. */
+class NeverCommits extends TokenRing {
+  override receive(from: ProcessId, message: RingMessage, now: Millis): void {
+    if (message.type === "query") super.receive(from, { ...message, isBinding: false }, now);
+    else if (message.type !== "report") super.receive(from, message, now);
+    else super.receive(from, { ...message, isBinding: true }, now);
+  }
+}
+
+class JoinsByName extends BuggyRing {
+  override receive(from: ProcessId, message: RingMessage, now: Millis): void {
+    if (message.type !== "started") return super.receive(from, message, now);
+    super.receive(from, { ...message, absent: this.options.history!.lines.map(machineIdOf) }, now);
   }
 }
 

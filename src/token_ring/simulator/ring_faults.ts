@@ -88,7 +88,7 @@ export const RING_FAULT_KNOBS = {
     count(0, 15),
     0,
     "How often machines are added to the machines file or removed, by a rolling restart " +
-      "that may also change the lease or declare machines dead",
+      "that may also change the lease, declare machines dead or lose state files",
   ),
   linkCuts: { ...MACHINE_KNOBS.linkCuts, kind: count(0, 50) },
   partitionMaxMs: PARTITION_KNOBS.partitionMaxMs,

@@ -3,22 +3,18 @@
  * before the previous one has finished. At the end of the run, the machines file lists all
  * machines.
  *
- * The operator follows the one rule that the protocol needs: machines that have never taken part
- * must not start a ring in which they are a majority or, with the start quorum `all`, alone. Once in
- * a run, a change that would break the rule starts a `RivalRing` instead.
+ * The operator follows the one rule that the protocol needs: a new file lists a machine that has
+ * been in the ring. With the start quorum `majority`, such machines must be half of the file.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
-import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_layer.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
-import { RivalRing } from "./rival_ring.ts";
 import { RING_PORT, toRingMachine } from "./simulated_list_exchange.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
-import { STRAY_ENDINGS, StrayNode } from "./stray_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
 const MAX_ROLLOUT_LEASES = 6;
@@ -29,28 +25,22 @@ const MAX_ISOLATION_LEASES = 16;
 /** The operator switches between the run's lease and this multiple of it. */
 const LONG_LEASE_FACTOR = 2;
 
-/** A stray node has the run's lease, or this multiple of it. */
-const STRAY_LEASE_FACTOR = 4;
-
-/** How often nodes that share a folder look for the files of stopped machines. */
-const SEARCH_INTERVAL_MS: Millis = 500;
-
 /**
  * What else happens in a run.
  *
  * - `leases`: changes also switch the lease.
  * - `stale-files`: the state files of earlier lists can't be removed.
- * - `shared-folder`: the nodes run on one computer, and find each other's state files.
  * - `dead-machines`: the only change is that machines are lost for good.
- * - `stray-node`: the file never changes, but a listed machine runs a ring of one for a while.
+ * - `lost-state`: the file never changes, but machines are recreated without their state files.
+ * - `one-lost-state`: that happens to one machine, between changes.
  */
 const VARIANTS = [
   "none",
   "leases",
   "stale-files",
-  "shared-folder",
   "dead-machines",
-  "stray-node",
+  "lost-state",
+  "one-lost-state",
 ] as const;
 
 export class RingListChanges {
@@ -67,12 +57,10 @@ export class RingListChanges {
    * restarted.
    */
   #stragglers: ReadonlySet<ProcessId> = new Set();
-  #hasStartedRival = false;
-  #longestStrayLeaseMs: Millis = 0;
-  #strayNodeEndsAt: Millis = 0;
   #variant: typeof VARIANTS[number] = "none";
-  /** The most epochs that the survivors of dead machines may skip. */
-  skippedEpochs = 0;
+  #hasLostMachines = false;
+  /** When a majority of the ring's state files may have been lost. */
+  readonly stateLosses: Millis[] = [];
 
   constructor(
     world: RingWorld,
@@ -93,26 +81,29 @@ export class RingListChanges {
   schedule(starters: ReadonlySet<ProcessId>): void {
     const { faults: { listChanges }, startQuorum } = this.#world.options;
     if (listChanges === 0) return;
+    this.#variant = VARIANTS[this.#random.below(VARIANTS.length)]!;
+    // A majority can't tell what a lost state file held.
+    if (this.#variant.endsWith("lost-state") && startQuorum !== "all") this.#variant = "none";
     // The start quorum only matters if a ring can more than double.
-    const others = startQuorum === "all" && this.#random.chance(0.7) ? [] : this.#drawMachines();
+    const startsSmall = startQuorum === "all" && this.#variant !== "lost-state" &&
+      this.#random.chance(0.3);
+    const others = startsSmall ? [] : this.#drawMachines();
     const firstFileIndex = this.#useFile([...new Set([...starters, ...others])]);
     for (const node of this.#nodes) node.nextFile = firstFileIndex;
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
     const machines = this.#world.files[firstFileIndex]!;
     this.#stragglers = new Set(machines.slice(0, majoritySize(machines.length)));
     this.#injector.scheduleRandomly(listChanges, () => this.#rollOutChange());
-    this.#variant = VARIANTS[this.#random.below(VARIANTS.length)]!;
     for (const { folder } of this.#nodes) folder.failsToRemove = this.#variant === "stale-files";
-    if (this.#variant === "shared-folder") this.#searchSharedFolder();
   }
 
   /** Returns whether the user of a machine may type `start`. */
   mayStart(node: SimulatedRingNode): boolean {
-    const isFirstFile = this.#usedFileIndexes.length === 0 ||
-      node.nextFile === this.#usedFileIndexes[0];
-    return isFirstFile || !node.isNew ||
-      this.#keepsEnoughMachines(this.#world.files[node.nextFile]!) ||
-      this.#nodes.every(({ isNew }) => isNew);
+    const [firstFileIndex] = this.#usedFileIndexes;
+    if (firstFileIndex === undefined || this.#variant === "lost-state") return true;
+    return this.#nodes.every(({ isNew }) => isNew)
+      ? node.nextFile === firstFileIndex || this.#world.isHealed
+      : this.#keepsEnoughMachines(this.#world.files[node.nextFile]!);
   }
 
   /**
@@ -136,10 +127,36 @@ export class RingListChanges {
     this.#nodes[0]!.guessLease(LONG_LEASE_FACTOR * this.#world.options.leaseMs);
   }
 
-  #searchSharedFolder(): void {
-    if (this.#world.isHealed) return;
-    for (const node of this.#nodes) node.switchStoppedMachines(this.#nodes);
-    this.#world.time.after(SEARCH_INTERVAL_MS, () => this.#searchSharedFolder());
+  /** Recreates one machine of the first file, or several at once. */
+  #loseState(): void {
+    const listed = this.#world.files[this.#usedFileIndexes[0]!]!;
+    const losesSeveral = this.#random.chance(0.4);
+    const holder = this.#injector.pickHolder();
+    const chosen = listed[this.#random.below(listed.length)]!;
+    const machines = listed.filter((machine) =>
+      machine === chosen || (losesSeveral && this.#random.chance(0.7))
+    );
+    if (!losesSeveral && chosen !== holder) this.#leaveOneSupporter(holder, chosen);
+    for (const machine of machines) this.#nodes[machine]!.erase();
+    const newCount = listed.filter((machine) => this.#nodes[machine]!.isNew).length;
+    if (2 * newCount >= listed.length) this.stateLosses.push(this.#world.time.nowMs);
+  }
+
+  /** Recreates a machine, unless it is the only one in some file that has been in the ring. */
+  #loseOneState(): void {
+    const node = this.#nodes[this.#random.below(this.#nodes.length)]!;
+    const lists = this.#usedFileIndexes.map((index) => this.#world.files[index]!);
+    const isInformed = (machine: ProcessId) => machine !== node.self && !this.#nodes[machine]!.isNew;
+    if (node.isNew || !lists.every((machines) => machines.some(isInformed))) return;
+    this.#hasLostMachines = true;
+    node.erase();
+  }
+
+  /** Cuts the holder off, so that the next process of `supporter` is asked to vote against it. */
+  #leaveOneSupporter(holder: ProcessId, supporter: ProcessId): void {
+    const links = this.#injector.linksToAndFrom(holder)
+      .filter(({ from, to }) => from !== supporter && to !== supporter);
+    this.#injector.cutFor(links, this.#world.options.leaseMs);
   }
 
   /**
@@ -154,8 +171,8 @@ export class RingListChanges {
     const listed = files[this.#usedFileIndexes[0]!]!.map((machine) => this.#nodes[machine]!);
     const survivors = listed.filter(({ isNew }) => !isNew).slice(0, 1 + this.#random.below(2));
     const dead = listed.filter((node) => !survivors.includes(node));
-    if (this.skippedEpochs > 0 || survivors.length === 0 || dead.length === 0) return;
-    this.skippedEpochs = survivors.length * EPOCHS_SKIPPED_FOR_DEAD;
+    if (this.#hasLostMachines || survivors.length === 0 || dead.length === 0) return;
+    this.#hasLostMachines = true;
     // First, the others have epochs and leases that the survivors know nothing of.
     const isolationMs = this.#random.between(0, MAX_ISOLATION_LEASES * leaseMs);
     this.#injector.cutFor(
@@ -169,6 +186,7 @@ export class RingListChanges {
     const { isHealed, replacements, counts, options: { leaseMs } } = this.#world;
     if (isHealed) return;
     counts.listChanges++;
+    this.stateLosses.push(this.#world.time.nowMs);
     const fileIndex = this.#useFile(survivors.map(({ self }) => self));
     const reusesAddresses = this.#random.chance(0.3);
     for (const node of dead) {
@@ -185,7 +203,10 @@ export class RingListChanges {
   }
 
   #rollOutChange(): void {
-    if (this.#variant === "stray-node") return this.#startStrayNode();
+    if (this.#variant === "lost-state") return this.#loseState();
+    if (this.#variant === "one-lost-state" && !this.#hasLostMachines && this.#random.chance(0.3)) {
+      return this.#loseOneState();
+    }
     // The files that list all machines are reserved for the replacements.
     if (this.#variant === "dead-machines" && this.#usedFileIndexes[0] !== 0) {
       return this.#loseMachines();
@@ -194,10 +215,9 @@ export class RingListChanges {
     const machines = this.#random.chance(0.3)
       ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
       : this.#drawMachines();
-    if (!this.#keepsEnoughMachines(machines)) return this.#startRivalRing();
-    if (machines.some((machine) => this.#nodes[machine]!.isRival)) return;
+    if (!this.#keepsEnoughMachines(machines)) return;
     counts.listChanges++;
-    if (startQuorum === "all") this.#blockNewMachines();
+    if (startQuorum === "all" && this.#random.chance(0.3)) this.#blockNewMachines();
     const fileIndex = this.#useFile(machines);
     const rolloutMs = this.#random.between(0, MAX_ROLLOUT_LEASES * leaseMs);
     const isUnfinished = this.#random.chance(this.#unfinishedRate);
@@ -212,42 +232,6 @@ export class RingListChanges {
         () => this.#restart(node, fileIndex, nextLeaseMs),
       );
     }
-  }
-
-  /** Starts the machines that no file has listed, if there are enough of them and enough time. */
-  #startRivalRing(): void {
-    const { files, options: { startQuorum, faultPeriodMs } } = this.#world;
-    if (this.#hasStartedRival || startQuorum === "all") return;
-    const listedMachines = this.#usedFileIndexes.flatMap((index) => files[index]!);
-    const rivals = this.#nodes.filter(({ self }) => !listedMachines.includes(self));
-    const oldNode = this.#nodes.find(({ hasQuorumSince }) => hasQuorumSince < Infinity);
-    if (rivals.length < 2 || oldNode === undefined) return;
-    const ring = new RivalRing(this.#world, oldNode, rivals, this.#random.chance(0.6));
-    if (ring.endAt >= faultPeriodMs) return;
-    this.#hasStartedRival = true;
-    const file = this.#findOrAddFile(ring.machines);
-    const restartsOldNode = this.#random.chance(0.5);
-    const thirdFile = this.#random.chance(0.5)
-      ? this.#findOrAddFile(rivals.map(({ self }) => self))
-      : null;
-    ring.start(file, thirdFile, this.#injector, restartsOldNode);
-  }
-
-  /** Starts a ring of one on a machine of the running ring, if there is enough time. */
-  #startStrayNode(): void {
-    const { time, files, options: { leaseMs, faultPeriodMs } } = this.#world;
-    const members = files[this.#usedFileIndexes[0]!]!.map((machine) => this.#nodes[machine]!);
-    if (members.length < 2 || time.nowMs <= this.#strayNodeEndsAt) return;
-    const node = members[this.#random.below(members.length)]!;
-    const strayLeaseMs = this.#random.chance(0.5) ? STRAY_LEASE_FACTOR * leaseMs : leaseMs;
-    const others = members.filter((member) => member !== node);
-    const ending = STRAY_ENDINGS[this.#random.below(STRAY_ENDINGS.length)]!;
-    const longestLeaseMs = Math.max(this.#longestStrayLeaseMs, strayLeaseMs);
-    const stray = new StrayNode(this.#world, node, others, strayLeaseMs, longestLeaseMs, ending);
-    if (stray.endAt >= faultPeriodMs) return;
-    this.#strayNodeEndsAt = stray.endAt;
-    this.#longestStrayLeaseMs = longestLeaseMs;
-    stray.start(this.#findOrAddFile([node.self]), this.#findOrAddFile([]), this.#injector);
   }
 
   /** Cuts the new machines off for a while, as firewalls do that haven't been opened for them. */
@@ -273,13 +257,8 @@ export class RingListChanges {
 
   #keepsEnoughMachines(machines: readonly ProcessId[]): boolean {
     const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
-    if (this.#world.options.startQuorum !== "all") {
-      return newMachines.length < majoritySize(machines.length);
-    }
-    // New machines can go from list to list among themselves, without ever meeting the ring.
-    const informed = this.#nodes.filter(({ hasSeenToken }) => hasSeenToken);
-    const keepsRing = informed.length === 0 || informed.some(({ self }) => machines.includes(self));
-    return keepsRing && newMachines.length < machines.length;
+    const isAll = this.#world.options.startQuorum === "all";
+    return newMachines.length < (isAll ? machines.length : majoritySize(machines.length));
   }
 
   #drawMachines(): ProcessId[] {
@@ -287,18 +266,13 @@ export class RingListChanges {
     return sampleProcesses(size, 1 + this.#random.below(size), this.#random);
   }
 
-  /** Like `#findOrAddFile`, and records the file as used. */
+  /** Returns the index of the file with these machines, which is added if it is new. */
   #useFile(machines: readonly ProcessId[]): number {
-    const fileIndex = this.#findOrAddFile(machines);
-    this.#usedFileIndexes.push(fileIndex);
-    return fileIndex;
-  }
-
-  /** Returns the index of the file with these machines, adding the file if it is new. */
-  #findOrAddFile(machines: readonly ProcessId[]): number {
     const { files } = this.#world;
     const sortedMachines = machines.toSorted((a, b) => a - b);
     const existingIndex = files.findIndex((file) => file.join() === sortedMachines.join());
-    return existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
+    const fileIndex = existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
+    this.#usedFileIndexes.push(fileIndex);
+    return fileIndex;
   }
 }

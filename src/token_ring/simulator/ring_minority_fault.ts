@@ -8,7 +8,6 @@ import type { Random } from "../../base/random.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
 import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import type { PersistentFault } from "../history/ring_history.ts";
-import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import { isBenignNetwork, longestRoundTripMs, plannedHoldMs } from "./ring_bounds.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
@@ -72,7 +71,6 @@ export class RingMinorityFault {
     const { time, options } = this.#world;
     const startedAt = this.#startedAt;
     if (startedAt === null || !isBenignNetwork(options)) return null;
-    if (options.grantsPerEpoch < GRANTS_PER_EPOCH) return null; // Tokens are replaced on purpose.
     const otherFaults = faults.filter(({ links }) => links !== this.#links);
     const otherFaultsEndAt = otherFaults.reduce(
       (latest, { end }) => Math.max(latest, end ?? Infinity),

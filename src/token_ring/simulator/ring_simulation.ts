@@ -34,7 +34,6 @@ import type {
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
-import { EPOCHS_SKIPPED_FOR_DEAD } from "../protocol/list_layer.ts";
 import type { RingMessage } from "../protocol/messages.ts";
 import { SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
@@ -148,7 +147,6 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   #sentAtLoadStart = 0;
   #sentAtLoadEnd = 0;
   #lastRequestId = 0;
-  #epochsSkippedForRival = 0;
   #settledAt: Millis = Infinity;
   #quietAt: Millis = Infinity;
   #unsettledReason: string | null = null;
@@ -235,7 +233,6 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   /** Sends a datagram. `message` is null for a part of a machine list. */
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage | null): void {
     const sendIndex = this.#reorderDetector.nextNumber();
-    const { isRival } = this.#nodes[from]!;
     let arrivesAtMs: Millis | null = null;
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
       arrivesAtMs ??= at / 1000;
@@ -246,10 +243,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       this.time.at(at / 1000, () => {
         this.#inFlightCount--;
         if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.counts.reordered++;
-        // The datagrams of a rival ring must not outlive its state files.
-        if (isRival && !this.#nodes[from]!.isRival) return;
         this.#nodes[to]!.receive(packet, from);
-        if (!isRival) this.#maybeDuplicateLate(from, to, packet);
+        this.#maybeDuplicateLate(from, to, packet);
       });
     });
     const isLost = arrivesAtMs === null && !this.#network.isCut(from, to);
@@ -287,7 +282,6 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   result(): RingSimulationResult {
     const { options, counts: { crashed, left } } = this;
     const processCount = options.nodes + crashed + left;
-    const skippedEpochs = this.#listChanges.skippedEpochs + this.#epochsSkippedForRival;
     const history: RingHistory = {
       nodes: options.nodes,
       events: this.#events,
@@ -297,7 +291,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       wantDeliveryMs: this.#tokenRequestDeliveryMs,
       skipsIdleMembers: options.nodes > SMALL_RING_SIZE,
       killedJobs: this.#killedJobs,
-      bounds: ringBounds(options, this.#maxDelayMs, processCount, skippedEpochs),
+      bounds: ringBounds(options, this.#maxDelayMs, processCount),
+      stateLosses: this.#listChanges.stateLosses,
       crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, this.#losses, options),
       faultFreePeriods: faultFreePeriods(this.#faultsAndLossBursts, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
@@ -340,7 +335,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const { nodes, successorRequestRate, users } = this.options;
     const random = randomStream(this.options, RANDOM_STREAMS.node, self);
     const hasPreferredNext = nodes > 1 && random.chance(successorRequestRate);
-    const next = hasPreferredNext ? (self + 1 + random.below(nodes - 1)) % nodes : null;
+    const drawnNext = hasPreferredNext ? (self + 1 + random.below(nodes - 1)) % nodes : self;
+    // A circle would start without the other machines, which an operator must not ask of new ones.
+    const mayCloseCircle = this.options.faults.listChanges === 0;
+    const next = drawnNext > self || (drawnNext < self && mayCloseCircle) ? drawnNext : null;
     const node = new SimulatedRingNode(
       this,
       randomStream(this.options, RANDOM_STREAMS.ring, self),
@@ -401,9 +399,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     if (this.#crashedByPlan.has(self)) return;
     const node = this.#nodes[self]!;
     node.start();
-    const { startMaxMs, startQuorum } = this.options;
-    if (!this.#starters.has(self) && startQuorum !== "all") return;
-    this.time.after(this.random.between(0, startMaxMs), () => {
+    if (!this.#starters.has(self) && this.options.faults.listChanges === 0) return;
+    this.time.after(this.random.between(0, this.options.startMaxMs), () => {
       if (this.#listChanges.mayStart(node)) node.startRing();
     });
   }
@@ -422,7 +419,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const at = this.time.nowMs;
     const holder = this.#nodes[node]!;
     const peers = holder.machines.filter((peer) =>
-      peer !== node && this.#nodes[peer]!.maySupport(holder, startedAt)
+      peer !== node && this.#nodes[peer]!.maySupport(holder)
     );
     const job = { node, startedAt, at, peers, listSize: holder.machines.length };
     const wasHealthy = wasHolderHealthy(job, this.spans.all, {
@@ -430,11 +427,6 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       leaseMs: holder.leaseMs,
     });
     this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
-  }
-
-  /** Called when a node stops waiting for a ring that is gone, and skips that ring's epochs. */
-  onOtherRingGone(): void {
-    this.#epochsSkippedForRival = EPOCHS_SKIPPED_FOR_DEAD;
   }
 
   /** Called right after a node has reached a trigger for targeted faults. */

@@ -17,7 +17,8 @@ import {
 } from "../../simulation/simulator/knob.ts";
 import { PLAN_KNOBS } from "../../simulation/simulator/planned_events.ts";
 import { REGIONS_KNOB } from "../../simulation/simulator/regions.ts";
-import { GRANTS_PER_EPOCH, type RingMessage } from "../protocol/messages.ts";
+import { FENCE_BLOCK } from "../protocol/fencing.ts";
+import type { RingMessage } from "../protocol/messages.ts";
 import type { TokenRingOutbox } from "../protocol/outbox.ts";
 import type { TokenRingOptions } from "../protocol/ring_options.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
@@ -79,9 +80,9 @@ export const RING_LOAD_KNOBS = {
   startQuorum: setting(
     "--start-quorum",
     oneOf({ metavar: "QUORUM", noun: "start quorum", keywords: ["majority", "all"] }),
-    "majority",
-    "The machines that the first token needs: majority, or all, with which every node types " +
-      "'start', and --list-changes may add a majority of new machines",
+    "all",
+    "The machines that a start of the ring needs: all, or a majority, with which " +
+      "--list-changes adds only a minority of new machines",
   ),
   /** These nodes start at a random time during the fault period. */
   lateNodes: setting(
@@ -143,11 +144,11 @@ export const RING_LOAD_KNOBS = {
     500,
     "Longest time until such a request is withdrawn",
   ),
-  grantsPerEpoch: setting(
+  fenceBlock: setting(
     "--grants",
-    count(2, GRANTS_PER_EPOCH),
-    GRANTS_PER_EPOCH,
-    "During the fault period, a new token is created after this many grants",
+    count(2, 1_000_000_000),
+    FENCE_BLOCK,
+    "During the fault period, a lease covers at most this many grants",
   ),
 };
 

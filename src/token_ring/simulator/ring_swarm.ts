@@ -3,7 +3,8 @@
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
+import { FENCE_BLOCK } from "../protocol/fencing.ts";
+import { DEFAULT_LEASE_MS, LOOPBACK_LEASE_MS } from "../protocol/messages.ts";
 import { MAX_DRIFT, SMALL_RING_SIZE } from "../protocol/ring_options.ts";
 import { NO_RING_FAULTS, type RingFaults } from "./ring_faults.ts";
 import {
@@ -74,7 +75,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const random = new Random([seed, OPTIONS_RANDOM_STREAM]);
   const chance = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
-  const leaseMs = chance() ? 1500 : 500 + random.below(2500);
+  const leaseMs = drawLeaseMs();
   const profile = drawProfile(random);
   const hasLongHolds = profile === "lease-expiry" || profile === "churn" ||
     profile === "bare-quorum" || profile === "short-outage" ||
@@ -101,9 +102,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     longHoldMaxMs: 2 * leaseMs,
     timedRequestRate: chance() ? 0.2 : 0,
     requestTimeoutMaxMs: between(1, 1000),
-    grantsPerEpoch: profile !== "minority" && profile !== "large" && chance(0.1)
-      ? 2 + random.below(50)
-      : GRANTS_PER_EPOCH,
+    fenceBlock: chance(0.2) ? 2 + random.below(50) : FENCE_BLOCK,
     faults,
     faultPeriodMs: drawFaultPeriodInLeases(faults) * leaseMs + faults.outageMs +
       faults.oneWayPartitionMs,
@@ -111,8 +110,14 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     loadMs: between(300, 1500),
     livenessMs: RING_LIVENESS_MS,
     reorderedFileRate: chance(0.1) ? between(0.3, 1) : 0,
-    startQuorum: chance(faults.listChanges > 0 ? 0.4 : 0.05) ? "all" : "majority",
+    startQuorum: chance(0.7) ? "all" : "majority",
   };
+
+  function drawLeaseMs(): number {
+    // A run takes a number of leases, so those with the long default are rare.
+    if (chance(0.03)) return DEFAULT_LEASE_MS;
+    return chance() ? LOOPBACK_LEASE_MS : 500 + random.below(2500);
+  }
 
   function drawNodeCount(): number {
     // A single node can violate few properties, so such runs are rare.

@@ -46,6 +46,5 @@ export interface RingWorld {
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;
   onTokenLost(node: ProcessId, outageAt: Millis | null): void;
   onJobKilled(node: ProcessId, startedAt: Millis): void;
-  onOtherRingGone(): void;
   onExit(self: ProcessId): void;
 }

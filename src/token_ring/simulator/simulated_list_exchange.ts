@@ -19,7 +19,7 @@ const MAX_FILES = 100;
 interface ExchangingProcess extends
   Pick<
     ListExchangeHost,
-    "machines" | "leaseMs" | "now" | "ageMs" | "onOtherList"
+    "machines" | "leaseMs" | "now" | "phase" | "onOtherList"
   > {
   readonly self: ProcessId;
   /** Runs `work` in a later turn, unless the process has exited. */
@@ -29,26 +29,24 @@ interface ExchangingProcess extends
 }
 
 export function createListExchange(
-  { files, options }: RingWorld,
+  { files }: RingWorld,
   { self, defer, send, receive, ...process }: ExchangingProcess,
 ): ListExchange {
   const ownList = process.machines.map(toNumber);
-  const hasHost = (host: string) => ownList.includes(Number(host));
   return new ListExchange({
     ...process,
     self: ownList.indexOf(self),
     group: listIdOf(process, files),
-    isEncrypted: options.faults.attackerRate > 0,
-    destinations: { hasHost, hasAddress: ({ host }) => hasHost(host) },
+    hasHost: (host) => ownList.includes(Number(host)),
     computeListId: (config, onId) => defer(() => onId(listIdOf(config, files))),
     describeDifferences: ({ machines, leaseMs }) =>
       leaseMs === process.leaseMs && toLines(machines).join() === toLines(process.machines).join()
         ? null
         : "it has other machines, or another lease",
     send: (bytes, { host }) => send(bytes, Number(host)),
-    sendToNode: (bytes, node) => send(bytes, ownList[node]!),
     receive: (bytes, { host }) => receive(bytes, Number(host)),
     warn: () => {}, // Warnings affect nothing.
+    onOtherVersion: () => {},
   });
 }
 

@@ -12,10 +12,9 @@ import type { Random } from "../../base/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
 import type { RingNodeState } from "../history/ring_history.ts";
 import type { DurableState } from "../protocol/durable_state.ts";
-import { FIRST_TOKEN_DELAY_MS } from "../protocol/first_token_delay.ts";
+import { FENCE_BLOCK } from "../protocol/fencing.ts";
 import { LeaseAdoption } from "../protocol/lease_adoption.ts";
-import { MachineListTranslator } from "../protocol/machine_list_translator.ts";
-import { GRANTS_PER_EPOCH, type RingMessage, type Rival } from "../protocol/messages.ts";
+import { LOOPBACK_LEASE_MS, type RingMessage } from "../protocol/messages.ts";
 import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import type { TokenRingDetails } from "../protocol/ring_options.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
@@ -62,7 +61,6 @@ interface Setup extends RingConfig {
   readonly file: number;
   readonly listId: number;
   readonly state: DurableState;
-  readonly translator: MachineListTranslator;
   /** When the protocol may start, on the machine's clock. */
   readonly startAt: Millis;
 }
@@ -72,12 +70,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The latest process's list exchange; null before the first process. */
   #listExchange: ListExchange | null = null;
   readonly folder: SimulatedStateFolder = new SimulatedStateFolder(() => this.#uptimeSeconds);
-  /** The state of the real ring's node, while another user runs a rival here; otherwise null. */
-  #suspendedState: {
-    readonly setup: Setup | null;
-    readonly supportsUntilMs: Millis;
-    readonly rivalFolder: SimulatedStateFolder;
-  } | null = null;
   /** The latest process's setup; null if the machine has no state. */
   #setup: Setup | null = null;
   /** Whether a process has opened the state, and waits for a longer lease to expire. */
@@ -94,18 +86,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   deadNames: readonly string[] = [];
   /** Null unless `nextLeaseMs` is only a guess, like that of a temporary node. */
   #leaseAdoption: LeaseAdoption | null = null;
-  /** The file that replaces `nextFile` while the machine is in a `RivalRing`; otherwise null. */
-  rivalFile: number | null = null;
   /** Since when the process has reported a quorum, in virtual time; Infinity if it has none. */
   hasQuorumSince: Millis = Infinity;
-  /** When a process here last received another ring's list, in virtual time, by that ring's lease. */
-  readonly otherListHeardAt = new Map<Millis, Millis>();
-  /** Whether a process here has learned of a token of the real ring. */
-  hasSeenToken = false;
   readonly users: SimulatedLockUser[] = [];
   readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
-  /** When the node last stopped waiting for a ring that was gone, in virtual time. */
-  #rivalGoneAt: Millis = -Infinity;
   #incarnation = 0;
   #exitCount = 0;
   /** The sender of the latest datagram. */
@@ -168,27 +152,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** Whether the machine has never taken part in the ring. */
   get isNew(): boolean {
-    if (this.#setup === null) return true;
-    const { isUsed, previous } = this.#setup.state.lists;
-    return this.isRival || (!isUsed && previous.length === 0);
+    return !this.#setup?.state.listState.hasTakenPart;
   }
 
-  get isRival(): boolean {
-    return this.rivalFile !== null;
-  }
-
-  /** Whether a process is running, and isn't waiting because of another list. */
+  /** Whether a process is running, and isn't waiting for a start of the ring. */
   get takesPart(): boolean {
     return this.process?.node.listWait === null;
-  }
-
-  get waitsForOtherRing(): boolean {
-    return this.process?.node.listWait?.reason === "other-list";
-  }
-
-  /** The other rings that the node's state file records. */
-  get storedRivals(): readonly Rival<string>[] {
-    return this.#setup?.state.lists.rivals ?? [];
   }
 
   /** The machines in this node's file. The process numbers them by their index in this list. */
@@ -201,23 +170,19 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     return this.#setup?.leaseMs ?? this.nextLeaseMs;
   }
 
-  /**
-   * Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind.
-   *
-   * @param grantedAt A node that still waited for another ring at that time skips the holder's epoch.
-   */
-  maySupport(holder: SimulatedRingNode, grantedAt: Millis): boolean {
-    if (!this.takesPart || holder.#setup === null || this.#rivalGoneAt > grantedAt) return false;
-    const { file, leaseMs, state: { vote, lists } } = this.#setup!;
+  /** Returns whether this node takes part in the holder's ring, and hasn't left its epoch behind. */
+  maySupport(holder: SimulatedRingNode): boolean {
+    if (!this.takesPart || holder.#setup === null) return false;
+    const { file, leaseMs, state: { vote, listState } } = this.#setup!;
     return haveSameMachines(file, holder.#setup.file) && leaseMs === holder.leaseMs &&
-      Math.max(vote.epoch, lists.floor) <= (holder.ringState?.epoch ?? 0);
+      Math.max(vote.epoch, listState.floor) <= (holder.ringState?.epoch ?? 0);
   }
 
   /** Starts a process, unless one is running. */
   start(): void {
     const { files, spans } = this.world;
     if (this.process !== null) return;
-    const file = this.rivalFile ?? this.nextFile;
+    const file = this.nextFile;
     if (!files[file]!.includes(this.self)) return spans.start("late", this.self);
     const setup = this.#isStarting ? this.#setup! : this.#readSetup(file);
     this.#setup = setup;
@@ -230,7 +195,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   #startProtocol(setup: Setup): void {
     const { options, counts } = this.world;
-    const { leaseMs, state, translator } = setup;
+    const { leaseMs, state, machines } = setup;
     const makeRing: RingFactory = options.makeRing ?? ((...args) => new TokenRing(...args));
     const isQuarantined = state.quarantineMs > 0;
     if (isQuarantined) counts.quarantined++;
@@ -252,12 +217,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         leaseMs,
         idleHoldMs: options.idleHoldMs,
         startQuorum: options.startQuorum,
-        firstTokenDelayMs: FIRST_TOKEN_DELAY_MS,
         vote: state.vote,
-        otherRingsEpochFloor: state.otherRingsEpochFloor,
+        fenceLimit: state.fenceLimit,
         isQuarantined,
-        history: translator.initialHistory(this.deadNames),
-        grantsPerEpoch: () => this.world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch,
+        history: {
+          lines: machines.flatMap((machine) => toLines([machine])),
+          state: state.listState,
+          deadNames: this.deadNames,
+          unixTimeMs: () => this.world.time.nowMs,
+        },
+        fenceBlock: () => Math.min(FENCE_BLOCK, this.world.isHealed ? Infinity : options.fenceBlock),
       },
       this.#createOutbox(incarnation),
       this.random.fork(incarnation),
@@ -281,7 +250,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     );
     const lines = toLines(machines);
     const leaseMs = this.nextLeaseMs;
-    const state = (this.#suspendedState?.rivalFolder ?? this.folder).open({
+    const state = this.folder.open({
       ring: lines.join(),
       list: files[fileIndex]!.join(),
       lines,
@@ -299,7 +268,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       leaseMs,
       listId: listIdOf({ machines, leaseMs }, files),
       state,
-      translator: new MachineListTranslator(machines, state.lists),
       startAt: this.clock.now + state.startDelayMs,
     };
   }
@@ -307,7 +275,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   #createListExchange(
     ring: SimulatedRing,
     incarnation: number,
-    { machines, leaseMs, translator }: Setup,
+    { machines, leaseMs }: Setup,
   ): ListExchange {
     const { self, world, clock } = this;
     return createListExchange(world, {
@@ -322,21 +290,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       send: (bytes, to) =>
         this.#performOutput(incarnation, () => world.transmit(self, to, bytes, null)),
       receive: (bytes, from) => this.#dispatch(ring, bytes, from),
-      ageMs: () => ring.ageMs(clock.now),
-      onOtherList: (sender, list, otherLeaseMs, ageMs) => {
-        const hasQuorum = ageMs !== undefined;
-        const ids = translator.registerRemoteList(toLines([sender])[0]!, toLines(list));
-        if (ageMs === null) return ids !== null && ring.onStopNotice(ids.sender, clock.now);
-        if (ids !== null) {
-          this.otherListHeardAt.set(otherLeaseMs, world.time.nowMs);
-          return ring.onOtherList({ ...ids, leaseMs: otherLeaseMs, hasQuorum }, clock.now);
-        }
-        if (this.#leaseAdoption?.tryAdopt(otherLeaseMs, hasQuorum, leaseMs)) {
+      phase: () => ring.phase,
+      onOtherList: (_, other, phase) => {
+        const lines = toLines(other.machines);
+        ring.onOtherList(lines, other.leaseMs, phase, clock.now);
+        if (lines.join() !== toLines(machines).join()) return;
+        if (this.#leaseAdoption?.tryAdopt(other.leaseMs, phase === "quorum", leaseMs)) {
           this.#leaseAdoption = null;
-          this.nextLeaseMs = otherLeaseMs;
+          this.nextLeaseMs = other.leaseMs;
           world.time.after(0, () => this.#restart());
         }
-        return false;
       },
     });
   }
@@ -344,26 +307,13 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Restarts the node with a wrong lease, until it adopts that of another machine. */
   guessLease(leaseMs: Millis): void {
     this.nextLeaseMs = leaseMs;
-    this.#leaseAdoption = new LeaseAdoption();
+    this.#leaseAdoption = new LeaseAdoption(LOOPBACK_LEASE_MS);
     this.#restart();
   }
 
   #restart(): void {
     this.crash(0);
     this.world.start(this.self);
-  }
-
-  /** Looks for the files of stopped machines among `neighbors`, which share this node's folder. */
-  switchStoppedMachines(neighbors: readonly SimulatedRingNode[]): void {
-    if (this.isPaused || !this.process?.node.maySwitchStoppedMachines) return;
-    const { state, translator } = this.#setup!;
-    const reports = neighbors.filter((node) => !node.isRunning && !node.#isStarting)
-      .flatMap(({ folder }) => folder.switchTo(state));
-    for (const report of reports) {
-      this.handleInput((ring, now) =>
-        ring.addStoppedMachine(translator.toStoppedMachine(report), now)
-      );
-    }
   }
 
   /** Kills the process now, or after `afterSteps` more steps. */
@@ -377,40 +327,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     else this.#crashNow();
   }
 
-  /** Kills the process, and deletes its state files. */
+  /** Recreates the machine: kills its process and its commands, and deletes its state files. */
   erase(): void {
     this.wake();
     this.crash(0);
+    for (const user of this.users) user.leave();
     this.folder.erase();
-    this.hasSeenToken = false;
     this.#setup = null;
     this.#supportsUntilMs = -Infinity;
-    this.rivalFile = null;
-  }
-
-  /** Kills the process, and lets later ones use `file` and an empty state folder. */
-  startAsRival(file: number): void {
-    this.wake();
-    this.crash(0);
-    this.#suspendedState = {
-      setup: this.#setup,
-      supportsUntilMs: this.#supportsUntilMs,
-      rivalFolder: new SimulatedStateFolder(() => this.#uptimeSeconds),
-    };
-    this.#setup = null;
-    this.#supportsUntilMs = -Infinity;
-    this.rivalFile = file;
-    this.world.start(this.self);
-    this.startRing();
-  }
-
-  /** Undoes `startAsRival`. No process may be running. */
-  restoreOwnState(): void {
-    const { setup, supportsUntilMs } = this.#suspendedState!;
-    this.#suspendedState = null;
-    this.#setup = setup;
-    this.#supportsUntilMs = supportsUntilMs;
-    this.rivalFile = null;
   }
 
   /** Pauses the process now, or after `afterSteps` more steps. */
@@ -549,13 +473,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.handleInput((ring, now) => ring.start(now));
   }
 
-  /** Simulates the operator typing the `start --dead` that `status` shows, if it shows one. */
-  declareOtherRingDead(): void {
-    this.handleInput((ring, now) => {
-      if (ring.listWait?.reason === "other-list") ring.declareDead(ring.listWait.missing, now);
-    });
-  }
-
   /** Starts a client process, through which `user` gets the outputs for its request. */
   connect(request: LockRequestId, user: RequestListener): SimulatedLockClient {
     const connection: ClientConnection = {
@@ -570,7 +487,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   lock(request: LockRequestId, isGuarded: boolean): void {
-    if (this.isRival) return;
     this.handleInput((ring, now) => ring.lock(request, now, isGuarded));
   }
 
@@ -609,38 +525,22 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
             this.#onLeaseRequested(message.fence !== null);
           }
         }),
-      sendToOtherRing: (to, query) =>
-        step(() => {
-          const address = this.#setup!.translator.findUnlistedAddress(to);
-          if (address === null) return;
-          const codec = this.#listExchange!.codecFor(this.machines.indexOf(self));
-          world.transmit(self, Number(address.host), codec.encode(query), null);
-        }),
-      storeReported: () => step(() => this.#setup!.state.storeReported()),
-      storeRivals: (rivals) =>
-        step(() => this.#setup!.state.storeRivals(this.#setup!.translator.toStoredRivals(rivals))),
-      otherRingGone: () => {
-        this.#rivalGoneAt = world.time.nowMs;
-        world.onOtherRingGone();
-      },
       storeVote: (vote) =>
         step(() => {
           this.#setup!.state.store(vote);
           const candidate = this.machines[vote.candidate]!;
           world.onTrigger(candidate === self ? "victory" : "vote", self, candidate);
         }),
-      storeList: (floor, isComplete) => step(() => this.#setup!.state.storeList(floor, isComplete)),
+      storeFenceLimit: (limit) => step(() => this.#setup!.state.storeFenceLimit(limit)),
+      storeListState: (state) => step(() => this.#setup!.state.storeListState(state)),
       tokenArrived: ({ epoch, sequence }) =>
         step(() => {
-          if (this.isRival) return;
           world.counts.hops++;
           world.record({ event: "arrived", node: self, epoch, sequence });
           for (const user of this.users) user.onTokenArrived();
           world.onTrigger("arrival", self, this.#lastSender);
         }),
-      viewChanged: () => {
-        if (!this.isRival) this.hasSeenToken = true;
-      },
+      viewChanged: () => {}, // The checkers read the final views.
       quorumChanged: (hasQuorum) => {
         this.hasQuorumSince = hasQuorum && this.isRunning ? world.time.nowMs : Infinity;
       },
@@ -658,10 +558,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         );
       },
       lost: (request) => step(() => findUser(request)?.onLockLost(request)),
-      left: () => {
-        this.#listExchange!.announceStop();
-        step(() => this.#onLeft());
-      },
+      left: () => step(() => this.#onLeft()),
     };
   }
 

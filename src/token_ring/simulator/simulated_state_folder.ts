@@ -1,12 +1,7 @@
 /** The state files of one simulated machine. As in the default folder, each list has its path. */
 
-import {
-  DurableState,
-  type StateDisk,
-  type StoppedMachineReport,
-} from "../protocol/durable_state.ts";
+import { DurableState, isOwnFile } from "../protocol/durable_state.ts";
 import type { StateOwner, VoteFileContents } from "../protocol/state_file.ts";
-import { mergeStateFolder } from "../protocol/state_inheritance.ts";
 
 export class SimulatedStateFolder {
   readonly #files = new Map<string, VoteFileContents>();
@@ -21,30 +16,17 @@ export class SimulatedStateFolder {
   /** Returns the state of a new process. */
   open(owner: StateOwner): DurableState {
     const path = `${owner.list}-${owner.node}`;
-    const siblings = this.#files.entries().filter(([otherPath]) => otherPath !== path);
-    const inherited = mergeStateFolder(owner, this.#files.get(path) ?? null, siblings);
-    const state = new DurableState(owner, inherited, this.#diskAt(path));
+    const ownFiles = new Map(this.#files.entries().filter(([, file]) => isOwnFile(file, owner)));
+    const state = new DurableState(owner, [...ownFiles.values()], {
+      write: (contents) => void this.#files.set(path, contents),
+      uptimeSeconds: this.#uptimeSeconds,
+    });
+    if (!this.failsToRemove) for (const oldPath of ownFiles.keys()) this.#files.delete(oldPath);
     state.recordStart();
-    if (this.failsToRemove) return state;
-    for (const replacedPath of inherited.replacedPaths) this.#files.delete(replacedPath);
     return state;
-  }
-
-  /** Lets another node switch the files to its list. No process may be using them. */
-  switchTo(state: DurableState): StoppedMachineReport[] {
-    return [...this.#files].flatMap(([path, file]) =>
-      state.switchFile(path, file, this.#diskAt(path)) ?? []
-    );
   }
 
   erase(): void {
     this.#files.clear();
-  }
-
-  #diskAt(path: string): StateDisk {
-    return {
-      write: (contents) => void this.#files.set(path, contents),
-      uptimeSeconds: this.#uptimeSeconds,
-    };
   }
 }

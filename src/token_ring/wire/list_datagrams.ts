@@ -1,14 +1,15 @@
 /**
  * The datagrams in which nodes exchange the machine lists from their files, as specified in
- * docs/wire/token-ring.md. A long list is split over several datagrams.
+ * docs/wire/token-ring.md. A long list is split over several datagrams. The format doesn't depend
+ * on the version of the ring's protocol, so that new machines of any version learn of a ring.
  */
 
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, table, Tuple } from "../../codec/tuples.ts";
-import { boolean, integer, invalidField, nullable, number, text } from "../../codec/validation.ts";
-import { MAX_NODES } from "../protocol/messages.ts";
+import { boolean, integer, invalidField, number, text } from "../../codec/validation.ts";
+import { MAX_NODES, type RingPhase } from "../protocol/messages.ts";
 import { MAX_WAIT_MS } from "./ring_datagrams.ts";
 
 /** The value of these datagrams' `kind` field. It differs from all values of `RingDatagramKind`. */
@@ -42,11 +43,7 @@ export interface RingListPart {
   /** The number of the first machine in this part. */
   readonly firstIndex: ProcessId;
   readonly machines: readonly RingMachine[];
-  /**
-   * How long ago the sender first had a quorum; only set if it has a quorum now. Null makes the
-   * part a stop notice. Older releases drop a part with a value that they don't know.
-   */
-  readonly ageMs?: Millis | null;
+  readonly phase: RingPhase;
 }
 
 /** Small enough, even when encrypted, for any path that carries the ring's other datagrams. */
@@ -64,7 +61,7 @@ const hostAndPort: Codec<Address> = {
 };
 const machineTuple = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
 const nodeIndex = integer(0, MAX_NODES - 1);
-const partTuple = new Tuple<Omit<RingListPart, "ageMs">>({
+const partTuple = new Tuple<Omit<RingListPart, "phase">>({
   group: integer(0, Number.MAX_SAFE_INTEGER),
   from: nodeIndex,
   leaseMs: number(0, MAX_WAIT_MS),
@@ -73,31 +70,27 @@ const partTuple = new Tuple<Omit<RingListPart, "ageMs">>({
   firstIndex: nodeIndex,
   machines: table(machineTuple, MAX_NODES),
 });
-const checkAge = nullable(number(0, Number.MAX_SAFE_INTEGER));
 /** Format version and kind. */
 const HEADER_ELEMENTS = 2;
 
 /** Encodes a part into a new buffer. */
 export function encodeListPart(part: RingListPart): Uint8Array {
   const elements = partTuple.write(part, [DATAGRAM_VERSION, LIST_KIND]);
-  return encodeValue(part.ageMs === undefined ? elements : [...elements, part.ageMs]).slice();
+  if (part.phase !== "waiting") elements.push(part.phase === "quorum" ? 1 : 0);
+  return encodeValue(elements).slice();
 }
 
 /** Decodes a part. Returns null for any other datagram. */
 export function decodeListPart(bytes: Uint8Array): RingListPart | null {
   try {
     const value = decodeValue(bytes);
-    const lengthWithoutAge = HEADER_ELEMENTS + partTuple.length;
-    if (
-      !Array.isArray(value) || value.length < lengthWithoutAge ||
-      value.length > lengthWithoutAge + 1
-    ) return null;
+    const length = HEADER_ELEMENTS + partTuple.length;
+    if (!Array.isArray(value) || value.length < length || value.length > length + 1) return null;
     if (value[0] !== DATAGRAM_VERSION || value[1] !== LIST_KIND) return null;
     const part = partTuple.read(value, HEADER_ELEMENTS);
     if (part.from >= part.size || part.firstIndex + part.machines.length > part.size) return null;
-    return value.length === lengthWithoutAge
-      ? part
-      : { ...part, ageMs: checkAge(value[lengthWithoutAge], "ageMs") };
+    if (typeof value[length] !== "number") return { ...part, phase: "waiting" };
+    return { ...part, phase: value[length] > 0 ? "quorum" : "started" };
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return null;
     throw error;

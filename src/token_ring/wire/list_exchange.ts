@@ -8,6 +8,7 @@
 
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { RingPhase } from "../protocol/messages.ts";
 import {
   decodeListPart,
   encodeListPart,
@@ -29,20 +30,8 @@ const REQUEST_INTERVAL_MS: Millis = 300;
  */
 const ANNOUNCE_INTERVAL_MS: Millis = 50;
 
-/** The minimum interval between two relays of another ring's list. */
-const RELAY_INTERVAL_MS: Millis = 200;
-
-/** Nothing acknowledges a stop notice. If all copies are lost, the operator has to step in. */
-const STOP_NOTICE_COPIES = 5;
-
 /** The maximum number of senders remembered for each list. */
 const MAX_SENDERS = 128;
-
-/**
- * A node that hasn't sent its list after this many requests is assumed to run an older release,
- * which can't send lists.
- */
-const MAX_REQUESTS = 4;
 
 /** How many of the latest datagrams are buffered for each unknown list. */
 const MAX_BUFFERED_DATAGRAMS = 8;
@@ -55,8 +44,6 @@ interface ForeignList {
   /** The machines received so far, by node number. */
   readonly machines: RingMachine[];
   requestedAt: Millis;
-  requests: number;
-  relayedAt: Millis;
   /** Datagrams to decode once the list is known. */
   buffered: Uint8Array[];
   /**
@@ -81,32 +68,22 @@ export interface ListExchangeHost {
   readonly leaseMs: Millis;
   /** The list ID, which identifies the machines and the lease. */
   readonly group: number;
-  /** Whether the ring has a secret, so that its datagrams are encrypted. */
-  readonly isEncrypted: boolean;
-  /** Tells whether a listed machine has this IP address and port, or this IP address. */
-  readonly destinations: { hasAddress(address: Address): boolean; hasHost(host: string): boolean };
+  /** Returns whether a listed machine has this IP address. */
+  readonly hasHost: (host: string) => boolean;
   readonly now: () => Millis;
   /** Computes the list ID of a configuration, and calls `onId` in a later turn. */
   readonly computeListId: (config: RingConfig, onId: (listId: number) => void) => void;
   /** Describes how a configuration differs from the node's; null if it is the same ring. */
   readonly describeDifferences: (config: RingConfig) => string | null;
   readonly send: (bytes: Uint8Array, to: Address) => void;
-  readonly sendToNode: (bytes: Uint8Array, node: ProcessId) => void;
   /** Handles a buffered datagram. */
   readonly receive: (bytes: Uint8Array, from: Address) => void;
   readonly warn: (reason: string) => void;
-  /** Returns how long ago the node first had a quorum; null if it has no quorum now. */
-  readonly ageMs: () => Millis | null;
-  /**
-   * Called when `sender` uses the list of another ring. `ageMs` is that ring's age, if the sender
-   * included it, and null if the sender has stopped. Returns whether the node yields to that ring.
-   */
-  readonly onOtherList: (
-    sender: RingMachine,
-    list: readonly RingMachine[],
-    leaseMs: Millis,
-    ageMs?: Millis | null,
-  ) => boolean;
+  readonly phase: () => RingPhase;
+  /** Called when `sender` uses the list of another ring. */
+  readonly onOtherList: (sender: RingMachine, config: RingConfig, phase: RingPhase) => void;
+  /** Called when a node with another version of the protocol sends a datagram. */
+  readonly onOtherVersion: (from: Address) => void;
 }
 
 /** Encodes and decodes a node's datagrams, using any of the machine lists that the node knows. */
@@ -117,9 +94,9 @@ export class ListExchange {
   readonly #warnings = new Set<string>();
 
   constructor(host: ListExchangeHost) {
-    const { self, machines, group, isEncrypted } = host;
+    const { self, machines, group } = host;
     this.#host = host;
-    this.#codecs = new RingCodecs({ group, self, size: machines.length, isEncrypted });
+    this.#codecs = new RingCodecs({ group, self, size: machines.length });
   }
 
   /** Returns whether the list with this ID is known to describe this ring. */
@@ -139,20 +116,12 @@ export class ListExchange {
   decode(bytes: Uint8Array, from?: Sender): RingDatagram | "malformed" | null {
     const decoded = this.#codecs.decode(bytes);
     if (decoded === "malformed") return this.#receiveListPart(bytes, from) ? null : decoded;
-    if (decoded !== "other ring") return decoded;
-    if (from !== undefined) {
-      this.#receiveWithUnknownList(bytes, { host: from.hostname, port: from.port });
-    }
+    if (typeof decoded !== "string") return decoded;
+    if (from === undefined) return null;
+    const address = { host: from.hostname, port: from.port };
+    if (decoded === "other version") this.#host.onOtherVersion(address);
+    if (!this.isKnownList(readListId(bytes))) this.#receiveWithUnknownList(bytes, address);
     return null;
-  }
-
-  /** Tells the nodes of other rings that this node has left its own. */
-  announceStop(): void {
-    const parts = Array(STOP_NOTICE_COPIES).fill({ firstIndex: 0, machines: [], ageMs: null });
-    for (const { isOtherRing, senders } of this.#foreignLists.values()) {
-      if (!isOtherRing) continue;
-      for (const { address } of senders.values()) this.#sendParts(parts, false, address);
-    }
   }
 
   // --- unknown lists
@@ -172,36 +141,23 @@ export class ListExchange {
       foreignList.buffered.shift();
     }
     if (now < foreignList.requestedAt + REQUEST_INTERVAL_MS) return;
-    foreignList.requestedAt = now;
-    if (++foreignList.requests === MAX_REQUESTS && this.#host.destinations.hasAddress(from)) {
-      this.#warnOnce(
-        `${formatAddress(from)} runs an earlier version of mpcomm, and has another --lease or ` +
-          "another machines file: for that version, the order of the machines must be the same too",
-      );
-    }
     // A node that doesn't have our address in its file only replies to requests that include a
     // list.
+    const isFirstRequest = foreignList.requestedAt === -Infinity;
     const parts = splitList(this.#host.machines);
-    this.#sendParts(
-      foreignList.requests === 1 ? [{ firstIndex: 0, machines: [] }] : parts,
-      true,
-      from,
-    );
+    foreignList.requestedAt = now;
+    this.#sendParts(isFirstRequest ? [{ firstIndex: 0, machines: [] }] : parts, true, from);
   }
 
   /**
-   * Sends our list to a node of another ring. Every process of that node must learn of this ring;
-   * otherwise new machines could create a second token.
+   * Sends our list to a node of another ring. Every process of that node should learn of this ring,
+   * so that it doesn't start a second one with a list that leaves this node out.
    */
   #announceToOtherRing(sender: { readonly address: Address; sentAt: Millis }): void {
     const now = this.#host.now();
     if (now < sender.sentAt + ANNOUNCE_INTERVAL_MS) return;
     sender.sentAt = now;
     this.#sendParts(splitList(this.#host.machines), false, sender.address);
-    const ageMs = this.#host.ageMs();
-    if (ageMs !== null) {
-      this.#sendParts([{ firstIndex: 0, machines: [], ageMs }], false, sender.address);
-    }
   }
 
   #getOrCreateForeignList(listId: number): ForeignList {
@@ -212,8 +168,6 @@ export class ListExchange {
     const foreignList: ForeignList = {
       machines: [],
       requestedAt: -Infinity,
-      requests: 0,
-      relayedAt: -Infinity,
       buffered: [],
       senders: new Map(),
       isOtherRing: false,
@@ -234,7 +188,7 @@ export class ListExchange {
     this.#codecs.useList(part.group, part.from);
     const isIncomplete = !this.isKnownList(part.group) && this.#storePart(part, from);
     // Prevent amplification: an unknown host must send a list to get one.
-    const mayReply = part.machines.length > 0 || this.#host.destinations.hasHost(from.host);
+    const mayReply = part.machines.length > 0 || this.#host.hasHost(from.host);
     if (part.wantsReply && mayReply) {
       this.#sendParts(splitList(this.#host.machines), isIncomplete, from);
     }
@@ -252,7 +206,7 @@ export class ListExchange {
     const list = Array.from({ length: size }, (_, i) => foreignList.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
     if (foreignList.isOtherRing) {
-      this.#receiveFromOtherRing(part, list, foreignList);
+      this.#host.onOtherList(list[part.from]!, { machines: list, leaseMs }, part.phase);
     } else {
       // Verify the list, so that an ID denotes the same list on all nodes.
       this.#host.computeListId({ machines: list, leaseMs }, (listId) => {
@@ -261,28 +215,6 @@ export class ListExchange {
       });
     }
     return false;
-  }
-
-  /**
-   * Passes on another ring's list. If the node yields, also relays a quorum or a stop notice to the
-   * other nodes, which may not reach that ring. They don't relay it again.
-   */
-  #receiveFromOtherRing(
-    part: RingListPart,
-    list: readonly RingMachine[],
-    foreignList: ForeignList,
-  ): void {
-    const isYielding = this.#host.onOtherList(list[part.from]!, list, part.leaseMs, part.ageMs);
-    if (!isYielding || part.ageMs === undefined || isRelayed(part)) return;
-    const now = this.#host.now();
-    if (part.ageMs !== null && now < foreignList.relayedAt + RELAY_INTERVAL_MS) return;
-    foreignList.relayedAt = now;
-    for (const slice of splitList(list)) {
-      const bytes = encodeListPart({ ...part, ...slice, wantsReply: false });
-      for (const node of this.#host.machines.keys()) {
-        if (node !== this.#host.self) this.#host.sendToNode(bytes, node);
-      }
-    }
   }
 
   /** Handles a list that `part` has completed, and that matches its ID. */
@@ -294,13 +226,12 @@ export class ListExchange {
     const differences = this.#host.describeDifferences({ machines: list, leaseMs });
     if (differences !== null) {
       const foreignList = this.#getOrCreateForeignList(listId);
-      this.#receiveFromOtherRing(part, list, foreignList);
+      this.#host.onOtherList(sender, { machines: list, leaseMs }, part.phase);
       if (foreignList.isOtherRing) return;
       foreignList.isOtherRing = true;
       foreignList.buffered = [];
       for (const sender of foreignList.senders.values()) this.#announceToOtherRing(sender);
-      const address = formatAddress(isRelayed(part) ? sender.address : from);
-      return this.#warnOnce(`${name} (${address}) is in another ring: ${differences}`);
+      return this.#warnOnce(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
     if (this.isKnownList(listId)) return;
     const theirNodeNumbers = machines.map(({ name }) =>
@@ -318,15 +249,14 @@ export class ListExchange {
 
   /** Sends parts of our list. */
   #sendParts(
-    parts: readonly Pick<RingListPart, "firstIndex" | "machines" | "ageMs">[],
+    parts: readonly Pick<RingListPart, "firstIndex" | "machines">[],
     wantsReply: boolean,
     to: Address,
   ): void {
     const { self: from, leaseMs, machines, group } = this.#host;
     const size = machines.length;
-    for (const part of parts) {
-      this.#host.send(encodeListPart({ group, from, leaseMs, wantsReply, size, ...part }), to);
-    }
+    const header = { group, from, leaseMs, wantsReply, size, phase: this.#host.phase() };
+    for (const part of parts) this.#host.send(encodeListPart({ ...header, ...part }), to);
   }
 
   #warnOnce(reason: string): void {
@@ -334,9 +264,4 @@ export class ListExchange {
     this.#warnings.add(reason);
     this.#host.warn(reason);
   }
-}
-
-/** A node announces its own age in a part without machines. */
-function isRelayed({ ageMs, machines }: RingListPart): boolean {
-  return ageMs !== undefined && machines.length > 0;
 }

@@ -5,8 +5,7 @@
  * uses. A node initially uses its own list, and replies to each peer using the list that the peer
  * used last. The protocol only ever sees local numbers.
  *
- * Released nodes don't number by name. Adopting one list everywhere would need a winner, and would
- * restart nodes during a lease.
+ * Adopting one list everywhere would need a winner, and would restart nodes during a lease.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -69,7 +68,7 @@ export class RingCodecs {
     for (const codec of this.#codecs) {
       const result = codec.decode(bytes);
       if (result === "other ring") continue;
-      if (result !== "malformed") this.#codecByNode[result.from] = codec;
+      if (typeof result !== "string") this.#codecByNode[result.from] = codec;
       return result;
     }
     return "other ring";

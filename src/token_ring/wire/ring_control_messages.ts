@@ -38,7 +38,7 @@ import type { RingConfig, RingMachine } from "./list_datagrams.ts";
 
 export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
 
-/** How many of the listed machines a ring's first token needs. */
+/** How many of the listed machines a start of the ring needs. */
 export const START_QUORUMS = ["majority", "all"] as const;
 
 export type StartQuorum = (typeof START_QUORUMS)[number];
@@ -79,12 +79,10 @@ const targetFields = {
   })),
 };
 
-/** The fields of the requests that may lead to a ring's first token. */
+/** The fields of the requests that may start the ring. */
 const startFields = {
-  /** `all` switches the node to that start quorum, if its status has `startQuorum`. */
+  /** `majority` switches the node to that start quorum. */
   startQuorum,
-  /** Whether the client supports `warning` replies. */
-  takesWarnings: optional(boolean),
 };
 
 const REQUESTS = {
@@ -116,7 +114,7 @@ const REQUESTS = {
    * `alive` message.
    */
   command: { ...targetFields, ...startFields, command: oneOf(RING_COMMANDS) },
-  /** Like the command `start`, and declares machines of another ring dead. */
+  /** Like the command `start`, and declares machines of earlier lists dead. */
   dead: { ...targetFields, ...startFields, names: array(name, MAX_NODES) },
 };
 
@@ -210,8 +208,6 @@ const REPLIES = {
   },
   /** The request is refused. The refusal of `status` has the node's lease, for a retry. */
   error: { reason, leaseMs },
-  /** A message for the user, which doesn't end the request. */
-  warning: { reason },
 };
 
 export type RingNodeStatus = Infer<typeof statusFields>;

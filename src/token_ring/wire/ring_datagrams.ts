@@ -20,8 +20,6 @@ import type { ProcessId } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import {
   type Codec,
-  DATAGRAM_VERSION,
-  type MessageFields,
   MessageTuples,
   table,
   Tuple,
@@ -36,9 +34,10 @@ import {
   number,
 } from "../../codec/validation.ts";
 import {
-  GRANTS_PER_EPOCH,
+  type EarlierList,
   MAX_EPOCH,
   MAX_INCARNATION,
+  MAX_LEASE_MS,
   MAX_NODES,
   MAX_PREVIOUS_LISTS,
   type RingMember,
@@ -67,8 +66,13 @@ export const RingDatagramKind = {
   refuse: 25,
   query: 27,
   report: 28,
-  dead: 29,
+  started: 29,
+  prevote: 30,
+  prevoteReply: 31,
 } as const satisfies Readonly<Record<RingMessage["type"], number>>;
+
+/** The version of the ring's protocol. Nodes with different versions can't share a ring. */
+export const RING_VERSION = 2;
 
 /** The maximum `waitMs`, which is the longest lease. */
 export const MAX_WAIT_MS = 3_600_000;
@@ -90,15 +94,9 @@ export interface RingDatagramOptions {
    * one.
    */
   readonly numbers?: readonly ProcessId[];
-  /**
-   * Whether the ring is encrypted, in which case promises name their candidate.
-   *
-   * @default {false}
-   */
-  readonly isEncrypted?: boolean;
 }
 
-export type RingDecodeResult = RingDatagram | "other ring" | "malformed";
+export type RingDecodeResult = RingDatagram | "other ring" | "other version" | "malformed";
 
 /** Encodes and decodes one node's datagrams. */
 export class RingDatagramCodec {
@@ -114,7 +112,7 @@ export class RingDatagramCodec {
   readonly #templates = new RingTemplates((message) => this.#encodeFully(message));
 
   /** @throws {RangeError} if the ring is larger than 64 machines. */
-  constructor({ group, self, size, numbers, isEncrypted = false }: RingDatagramOptions) {
+  constructor({ group, self, size, numbers }: RingDatagramOptions) {
     if (size > MAX_NODES) throw new RangeError(`A ring has at most ${MAX_NODES} machines`);
     this.group = group;
     this.#self = numbers?.[self] ?? self;
@@ -123,7 +121,7 @@ export class RingDatagramCodec {
       ? null
       : new Renumbering(numbers.map((_, node) => numbers.indexOf(node)));
     this.#checkNode = integer(0, size - 1);
-    this.#messageLayouts = messageLayouts(this.#checkNode, size, isEncrypted);
+    this.#messageLayouts = messageLayouts(this.#checkNode, size);
   }
 
   /** Encodes a message into a new buffer. */
@@ -174,7 +172,7 @@ export class RingDatagramCodec {
   }
 
   #encodeFully(message: RingMessage): Uint8Array {
-    const header = [DATAGRAM_VERSION, RingDatagramKind[message.type], this.group, this.#self];
+    const header = [RING_VERSION, RingDatagramKind[message.type], this.group, this.#self];
     // Copy the bytes, because the encoder reuses its buffer.
     return encodeValue(this.#messageLayouts.write(message, header)).slice();
   }
@@ -182,16 +180,19 @@ export class RingDatagramCodec {
   #parseDatagram(value: unknown): RingDecodeResult {
     if (!Array.isArray(value)) return "malformed";
     const [version, kind, listId, from] = value;
-    const isKnownLayout = version === DATAGRAM_VERSION &&
-      this.#messageLayouts.hasLength(kind, value.length - HEADER_ELEMENTS);
-    if (!isKnownLayout) return "malformed";
+    if (version !== RING_VERSION) {
+      const isRingDatagram = Object.values(RingDatagramKind).includes(kind) &&
+        [version, listId, from].every(Number.isSafeInteger);
+      return isRingDatagram ? "other version" : "malformed";
+    }
+    if (!this.#messageLayouts.hasLength(kind, value.length - HEADER_ELEMENTS)) return "malformed";
     if (count(listId, "group") !== this.group) return "other ring";
     if (this.#checkNode(from, "from") === this.#self) return "malformed";
     return { from, message: this.#messageLayouts.read(kind, value, HEADER_ELEMENTS) };
   }
 }
 
-/** Returns the list ID of a datagram that was decoded as "other ring". */
+/** Returns the list ID of a datagram that was decoded as "other ring" or "other version". */
 export function readListId(bytes: Uint8Array): number {
   return (decodeValue(bytes) as readonly number[])[2]!;
 }
@@ -204,7 +205,11 @@ const count = integer(0, Number.MAX_SAFE_INTEGER);
 const timestamp = number(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** 0 means before the first epoch. */
 const epochOrNone = integer(0, MAX_EPOCH);
-const machineId = integer(0, 0xffff_ffff);
+const uint32 = integer(0, 0xffff_ffff);
+const machineIds = array(uint32, MAX_NODES);
+const waitMs = number(0, MAX_WAIT_MS);
+const queryFields = { incarnation, sentAt: timestamp, isBinding: boolean };
+const earlierList = new Tuple<EarlierList>({ machines: machineIds, gone: machineIds });
 const lastToken = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count });
 
 /**
@@ -214,7 +219,6 @@ const lastToken = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count 
 function messageLayouts(
   node: Check<ProcessId>,
   size: number,
-  isEncrypted: boolean,
 ): MessageTuples<RingMessage> {
   const next = nullable(node);
   const nodes = array(node, size);
@@ -232,12 +236,10 @@ function messageLayouts(
   const waiting: Check<readonly ProcessId[]> = (value, field) =>
     rejectDuplicates(nodes(value, field), field);
   const view = new Tuple<RingView>({ number: count, members });
-  const grants = integer(0, GRANTS_PER_EPOCH);
-  const promiseFields = { epoch, incarnation, next, lastToken, viewNumber: count };
   return new MessageTuples<RingMessage>(RingDatagramKind, {
     token: {
       toIncarnation: incarnation,
-      token: new Tuple<Token>({ epoch, sequence: count, grants, waiting, view }),
+      token: new Tuple<Token>({ epoch, sequence: count, fence: count, waiting, view }),
     },
     ack: { epoch, sequence: count },
     hello: { incarnation, next },
@@ -249,24 +251,41 @@ function messageLayouts(
       incarnation,
       sentAt: timestamp,
       isLease: boolean,
+      fenceLimit: count,
       fence: nullable(count),
       hasQuorum: boolean,
       view,
     },
-    support: { epoch, incarnation, sentAt: timestamp, isLease: boolean },
+    support: { epoch, incarnation, sentAt: timestamp, isLease: boolean, fenceLimit: count },
+    prevote: { lastToken },
+    prevoteReply: { highestEpoch: epochOrNone, waitMs },
     propose: { epoch, incarnation, lastToken },
-    promise: isEncrypted
-      ? { ...promiseFields, candidate: node }
-      : promiseFields as MessageFields<RingMessage>["promise"],
-    refuse: { epoch, highestEpoch: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },
-    dead: { ids: array(machineId, MAX_NODES) },
-    query: { incarnation, isChanging: boolean },
+    promise: {
+      epoch,
+      incarnation,
+      next,
+      lastToken,
+      viewNumber: count,
+      candidate: node,
+      fenceLimit: count,
+    },
+    refuse: { epoch, highestEpoch: epochOrNone, waitMs },
+    query: queryFields,
     report: {
-      toIncarnation: incarnation,
+      ...queryFields,
+      stateId: uint32,
+      hasTakenPart: boolean,
+      next,
+      highestEpoch: epochOrNone,
+      fenceLimit: count,
+      leaseMs: number(0, MAX_LEASE_MS),
+      previous: table(earlierList, MAX_PREVIOUS_LISTS),
+    },
+    started: {
+      stateIds: array(uint32, MAX_NODES),
+      absent: machineIds,
       floor: epochOrNone,
-      isEstablished: boolean,
-      ids: array(machineId, MAX_PREVIOUS_LISTS),
-      previous: array(array(machineId, MAX_NODES), MAX_PREVIOUS_LISTS),
+      fenceLimit: count,
     },
   });
 }
@@ -308,22 +327,21 @@ class Renumbering {
         return { ...message, view: this.#renumberView(message.view) };
       case "hello":
       case "want":
+      case "report":
         return { ...message, next: this.#renumberNext(message.next) };
       case "promise": {
-        const { candidate, next } = message;
-        const renumberedCandidate = candidate === undefined
-          ? {}
-          : { candidate: this.renumberNode(candidate) };
-        return { ...message, ...renumberedCandidate, next: this.#renumberNext(next) };
+        const candidate = this.renumberNode(message.candidate);
+        return { ...message, candidate, next: this.#renumberNext(message.next) };
       }
       case "ack":
       case "leave":
       case "support":
       case "propose":
       case "refuse":
+      case "prevote":
+      case "prevoteReply":
       case "query":
-      case "report":
-      case "dead":
+      case "started":
         return message;
     }
   }

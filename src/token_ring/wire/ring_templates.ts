@@ -11,7 +11,6 @@
 import type { ProcessId } from "../../base/process.ts";
 import { MsgpackReader } from "../../codec/msgpack_reader.ts";
 import {
-  GRANTS_PER_EPOCH,
   MAX_EPOCH,
   type RingMessage,
   type RingView,
@@ -25,12 +24,15 @@ export interface RingDatagram {
   readonly message: RingMessage;
 }
 
-/** The number of fields that vary between tokens: epoch, sequence and grants. */
+/** The number of fields that vary between tokens: epoch, sequence and fence. */
 const VARYING_FIELD_COUNT = 3;
 
-/** The fast path handles 32-bit numbers and leaves larger ones to the library. */
-const MAX_NUMBER_BYTES = 5;
-const MAX_NUMBER = 0xffff_ffff;
+/** The library writes larger numbers as floats. */
+const MAX_UINT32 = 0xffff_ffff;
+const UINT32_BYTES = 5;
+
+const FLOAT_BYTES = new Uint8Array(8);
+const FLOAT_VIEW = new DataView(FLOAT_BYTES.buffer);
 
 /**
  * The number of elements before the receiver's incarnation in a token: format version, kind, ring
@@ -65,14 +67,14 @@ export class RingTemplates {
   /** Writes a token to `target` at `offset`, and returns the offset after the token. */
   writeToken(message: TokenMessage, self: ProcessId, target: Uint8Array, offset: number): number {
     const { toIncarnation, token } = message;
-    const { epoch, sequence, grants, view, waiting } = token;
+    const { epoch, sequence, fence, view, waiting } = token;
     const template = this.#writeTemplate;
     if (
       template === null || template.view !== view || template.to !== toIncarnation ||
-      !isSameList(template.waiting, waiting) || sequence > MAX_NUMBER
+      !isSameList(template.waiting, waiting)
     ) {
       const bytes = this.#encodeFully(message);
-      if (sequence <= MAX_NUMBER) this.#writeTemplate = createTokenTemplate(bytes, self, message);
+      this.#writeTemplate = createTokenTemplate(bytes, self, message);
       target.set(bytes, offset);
       return offset + bytes.length;
     }
@@ -80,7 +82,7 @@ export class RingTemplates {
     target.set(head, offset);
     offset = writeNumber(target, offset + head.length, epoch);
     offset = writeNumber(target, offset, sequence);
-    offset = writeNumber(target, offset, grants);
+    offset = writeNumber(target, offset, fence);
     target.set(tail, offset);
     return offset + tail.length;
   }
@@ -100,10 +102,9 @@ export class RingTemplates {
     const reader = this.#reader.reset(bytes, head.length, end);
     const epoch = reader.count();
     const sequence = reader.count();
-    const grants = reader.count();
-    if (!reader.isDone || sequence > MAX_NUMBER) return null;
-    if (epoch < 1 || epoch > MAX_EPOCH || grants > GRANTS_PER_EPOCH) return null;
-    const token: Token = { epoch, sequence, grants, view, waiting };
+    const fence = reader.count();
+    if (!reader.isDone || epoch < 1 || epoch > MAX_EPOCH) return null;
+    const token: Token = { epoch, sequence, fence, view, waiting };
     return { from, message: { type: "token", toIncarnation, token } };
   }
 }
@@ -133,11 +134,17 @@ function matchesAt(bytes: Uint8Array, part: Uint8Array, offset: number): boolean
 }
 
 function encodedLength(value: number): number {
-  return value < 0x80 ? 1 : value <= 0xff ? 2 : value <= 0xffff ? 3 : MAX_NUMBER_BYTES;
+  return value < 0x80 ? 1 : value <= 0xff ? 2 : value <= 0xffff ? 3 : UINT32_BYTES;
 }
 
 /** Writes an unsigned integer in msgpack format, and returns the offset after it. */
 function writeNumber(bytes: Uint8Array, offset: number, value: number): number {
+  if (value > MAX_UINT32) {
+    bytes[offset] = 0xcb;
+    FLOAT_VIEW.setFloat64(0, value);
+    bytes.set(FLOAT_BYTES, offset + 1);
+    return offset + 1 + FLOAT_BYTES.length;
+  }
   const length = encodedLength(value);
   if (length === 1) {
     bytes[offset] = value;
