@@ -12,9 +12,9 @@ import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
-import { currentFiles, DurableState, isOwnFile } from "../protocol/durable_state.ts";
+import { currentFiles, DurableState, findFormerLists, isOwnFile } from "../protocol/durable_state.ts";
 import { MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
-import { earlierLists, type StateOwner, type VoteFileContents } from "../protocol/state_file.ts";
+import { earlierLists, type Lines, type StateOwner, type VoteFileContents } from "../protocol/state_file.ts";
 import { parseVoteFile, type VoteFileReader } from "./vote_file_format.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 
@@ -67,11 +67,13 @@ export class RingVoteFile extends DurableState {
    * @throws {Error} if the node is still running with the other file.
    */
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
-    const files = await readOwnFiles(path, owner);
+    const folder = await readFolder(path, owner);
+    const files = new Map(folder.entries().filter(([, file]) => isOwnFile(file, owner)));
+    const formerLists = findFormerLists(folder.values(), owner);
     const replacedPaths = [...files.keys()].filter((otherPath) => otherPath !== path);
     using locks = new DisposableStack();
     for (const replacedPath of replacedPaths) locks.use(new VoteFileLock(replacedPath, owner.node));
-    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime);
+    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime, formerLists);
     for (const replacedPath of replacedPaths) removeQuietly(replacedPath);
     return file;
   }
@@ -81,11 +83,10 @@ export class RingVoteFile extends DurableState {
     owner: VoteFileOwner,
     files: readonly VoteFileContents[],
     uptime: typeof Deno.osUptime,
+    formerLists: readonly Lines[] = [],
   ) {
-    super(owner, files, {
-      write: (contents) => writeVoteFile(path, contents, owner.lock),
-      uptimeSeconds: uptime,
-    });
+    const write = (contents: VoteFileContents) => writeVoteFile(path, contents, owner.lock);
+    super(owner, files, { write, uptimeSeconds: uptime }, formerLists);
     if (earlierLists(this.listState, owner.lines).length > MAX_PREVIOUS_LISTS) {
       throw new VoteFileError(
         `${path}: more than ${MAX_PREVIOUS_LISTS} changes of the machines are unfinished; start the node ` +
@@ -128,7 +129,8 @@ export async function readLastVoteFile(
   const path = stateFile ?? requireDefaultVotePath(owner.list, owner.node);
   const contents = await readOwnFile(path, owner);
   if (contents !== null || stateFile !== undefined) return contents;
-  return currentFiles([...(await readOwnFiles(path, owner)).values()])[0] ?? null;
+  const files = [...(await readFolder(path, owner)).values()];
+  return currentFiles(files.filter((file) => isOwnFile(file, owner)))[0] ?? null;
 }
 
 function writeVoteFile(
@@ -229,8 +231,8 @@ async function readOwnFile(
   throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
 }
 
-/** Returns the node's files in the default folder, by path. `path` is that of its current list. */
-async function readOwnFiles(
+/** Returns the state files in the default folder, by path. Only the one at `path` must be valid. */
+async function readFolder(
   path: string,
   owner: Omit<StateOwner, "self" | "leaseMs">,
 ): Promise<Map<string, VoteFileContents>> {
@@ -242,7 +244,7 @@ async function readOwnFiles(
       if (name.startsWith(".") || !name.endsWith(".json") || name === basename(path)) continue;
       const siblingPath = join(folder, name);
       const contents = await readVoteFile(siblingPath, owner).catch(fallbackUnlessTransient(null));
-      if (contents !== null && isOwnFile(contents, owner)) files.set(siblingPath, contents);
+      if (contents !== null) files.set(siblingPath, contents);
     }
   } catch (error) {
     if (error instanceof VoteFileError) throw error;

@@ -5,10 +5,11 @@
 
 import type { Millis } from "../../base/process.ts";
 import { renumberedVote } from "./acceptor.ts";
-import type { Vote } from "./messages.ts";
+import { MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
 import { remainingQuarantineMs, supportExpirySeconds } from "./quarantine.ts";
 import {
   earlierLists,
+  type Lines,
   type ListState,
   MAX_EARLIER_RINGS,
   NEW_LIST_STATE,
@@ -38,6 +39,16 @@ export function isOwnFile(
       file.boundAddress === owner.boundAddress || shareAddress(file.lines, owner.lines));
 }
 
+/**
+ * Returns the lists of the nodes that ran at the owner's address under other names. A renamed node
+ * must account for them too.
+ */
+export function findFormerLists(folder: Iterable<VoteFileContents>, owner: StateOwner): Lines[] {
+  const files = [...folder].filter(({ boundAddress }) => boundAddress === owner.boundAddress);
+  const previous = files.flatMap(({ listState }) => earlierLists(listState, []));
+  return earlierLists({ ...NEW_LIST_STATE, previous }, []).slice(-MAX_PREVIOUS_LISTS);
+}
+
 /** Returns the files that no later process has inherited from. Only format 1 can leave several. */
 export function currentFiles(files: readonly VoteFileContents[]): VoteFileContents[] {
   const latest = Math.max(...files.map(({ generation }) => generation));
@@ -48,7 +59,6 @@ export function currentFiles(files: readonly VoteFileContents[]): VoteFileConten
 function mergeListStates(files: readonly VoteFileContents[]): ListState {
   const states = files.map(({ listState }) => listState);
   const longestLeaseMs = Math.max(
-    0,
     ...files.flatMap(({ leaseMs, listState }) => [leaseMs, listState.longestLeaseMs]),
   );
   if (states.length === 1) return { ...states[0]!, longestLeaseMs };
@@ -56,7 +66,7 @@ function mergeListStates(files: readonly VoteFileContents[]): ListState {
     ...NEW_LIST_STATE,
     previous: states.flatMap((state) => earlierLists(state, [])),
     longestLeaseMs,
-    floor: Math.max(0, ...states.map(({ floor }) => floor)),
+    floor: Math.max(...states.map(({ floor }) => floor)),
     hasTakenPart: states.some(({ hasTakenPart }) => hasTakenPart),
   };
 }
@@ -75,8 +85,16 @@ export class DurableState {
   /** How long the node must not vote, because an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
-  /** @param ownFiles The node's files in this ring, with any list. */
-  constructor(owner: StateOwner, ownFiles: readonly VoteFileContents[], disk: StateDisk) {
+  /**
+   * @param ownFiles The node's files in this ring, with any list.
+   * @param formerLists The earlier lists of a node that has no such file.
+   */
+  constructor(
+    owner: StateOwner,
+    ownFiles: readonly VoteFileContents[],
+    disk: StateDisk,
+    formerLists: readonly Lines[] = [],
+  ) {
     const { ring, list, lines, boundAddress, node, leaseMs } = owner;
     const files = currentFiles(ownFiles);
     const earlier = new Set(files.flatMap((file) => [file.ring, ...file.earlier]));
@@ -98,7 +116,9 @@ export class DurableState {
       fenceLimit: Math.max(0, ...files.map(({ fenceLimit }) => fenceLimit)),
       leaseMs,
       supportsUntilSeconds: null,
-      listState: mergeListStates(files),
+      listState: files.length > 0
+        ? mergeListStates(files)
+        : { ...NEW_LIST_STATE, previous: formerLists },
     };
   }
 

@@ -259,10 +259,16 @@ export class ElectionLayer {
     if (epoch <= lastVote.epoch) RING_COVERAGE_POINTS.votedAgain.hit();
     else outbox.storeVote(this.#acceptor.castVote(epoch, from, now));
     if (rules.postponesCampaign(epoch, lastVote)) this.#election.votedForOther(now);
-    const lastToken = location.latestVersion;
-    const viewNumber = membership.view.number;
-    const promise = { candidate: from, epoch, incarnation, next, lastToken, viewNumber };
-    outbox.send(from, { type: "promise", ...promise, fenceLimit: this.#acceptor.fenceLimit });
+    outbox.send(from, {
+      type: "promise",
+      toIncarnation: message.incarnation,
+      epoch,
+      incarnation,
+      next,
+      lastToken: location.latestVersion,
+      viewNumber: membership.view.number,
+      fenceLimit: this.#acceptor.fenceLimit,
+    });
     this.dropSupersededToken(now);
   }
 

@@ -157,10 +157,10 @@ export interface TokenVersion {
 export interface PromiseMessage {
   readonly type: "promise";
   /**
-   * The candidate that gets the vote. An attacker on the network could otherwise redirect the
-   * promise to another candidate, so that both candidates would create a token.
+   * The process that gets the vote. A promise that is redirected to another candidate, or that
+   * outlives its voter's state file, could otherwise create a second token in its epoch.
    */
-  readonly candidate: ProcessId;
+  readonly toIncarnation: number;
   readonly epoch: number;
   readonly incarnation: number;
   readonly next: ProcessId | null;

@@ -275,7 +275,7 @@ export class TokenRing {
         this.#elections.receivePropose(from, message, now);
         break;
       case "promise":
-        if (message.candidate !== this.#context.self) return;
+        if (message.toIncarnation !== this.#context.incarnation) return;
         this.#elections.receivePromise(from, message, now);
         break;
       case "refuse":

@@ -279,13 +279,15 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new StartsBeforeExpiry(...args),
   },
   {
-    // correct: a start needs a second, binding report from every machine.
-    name: "report-not-repeated",
+    // correct: a node stores that it has left its earlier lists before it confirms a new one.
+    name: "commitment-forgotten",
     explanation:
-      "a machine counts for a new list without committing itself to it, so after an undone " +
-      "change it helps the old list to grant the lock too",
+      "a node doesn't store that it has confirmed a new machines file, so after an undone change " +
+      "it helps the previous list to grant the lock, although the new list counts on it",
     caughtBy: "exclusion",
-    makeRing: (...args) => new NeverCommits(...args),
+    makeRing: withOutbox(({ storeListState }) => ({
+      storeListState: (state) => state.start !== null && storeListState(state),
+    })),
   },
   {
     // correct: by default, a start needs every machine.
@@ -444,15 +446,6 @@ class PresumesRejectingDead extends TokenRing {
 class StartsBeforeExpiry extends TokenRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     super.receive(from, message.type === "report" ? { ...message, leaseMs: 0 } : message, now);
-  }
-}
-
-/** Takes every report for a binding one, and answers no query as one. */
-class NeverCommits extends TokenRing {
-  override receive(from: ProcessId, message: RingMessage, now: Millis): void {
-    if (message.type === "query") super.receive(from, { ...message, isBinding: false }, now);
-    else if (message.type !== "report") super.receive(from, message, now);
-    else super.receive(from, { ...message, isBinding: true }, now);
   }
 }
 

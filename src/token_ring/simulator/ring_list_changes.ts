@@ -30,6 +30,7 @@ const LONG_LEASE_FACTOR = 2;
  *
  * - `leases`: changes also switch the lease.
  * - `stale-files`: the state files of earlier lists can't be removed.
+ * - `undone`: nodes get their previous file back just as they confirm the new one.
  * - `dead-machines`: the only change is that machines are lost for good.
  * - `lost-state`: the file never changes, but machines are recreated without their state files.
  * - `one-lost-state`: that happens to one machine, between changes.
@@ -38,6 +39,7 @@ const VARIANTS = [
   "none",
   "leases",
   "stale-files",
+  "undone",
   "dead-machines",
   "lost-state",
   "one-lost-state",
@@ -59,6 +61,8 @@ export class RingListChanges {
   #stragglers: ReadonlySet<ProcessId> = new Set();
   #variant: typeof VARIANTS[number] = "none";
   #hasLostMachines = false;
+  /** The file that each machine had before its latest change. */
+  readonly #earlierFiles = new Map<ProcessId, number>();
   /** When a majority of the ring's state files may have been lost. */
   readonly stateLosses: Millis[] = [];
 
@@ -85,7 +89,7 @@ export class RingListChanges {
     // A majority can't tell what a lost state file held.
     if (this.#variant.endsWith("lost-state") && startQuorum !== "all") this.#variant = "none";
     // The start quorum only matters if a ring can more than double.
-    const startsSmall = startQuorum === "all" && this.#variant !== "lost-state" &&
+    const startsSmall = startQuorum === "all" && !["lost-state", "undone"].includes(this.#variant) &&
       this.#random.chance(0.3);
     const others = startsSmall ? [] : this.#drawMachines();
     const firstFileIndex = this.#useFile([...new Set([...starters, ...others])]);
@@ -127,19 +131,14 @@ export class RingListChanges {
     this.#nodes[0]!.guessLease(LONG_LEASE_FACTOR * this.#world.options.leaseMs);
   }
 
-  /** Recreates one machine of the first file, or several at once. */
+  /** Recreates some or all machines of the first file at once. */
   #loseState(): void {
-    const listed = this.#world.files[this.#usedFileIndexes[0]!]!;
-    const losesSeveral = this.#random.chance(0.4);
-    const holder = this.#injector.pickHolder();
-    const chosen = listed[this.#random.below(listed.length)]!;
-    const machines = listed.filter((machine) =>
-      machine === chosen || (losesSeveral && this.#random.chance(0.7))
-    );
-    if (!losesSeveral && chosen !== holder) this.#leaveOneSupporter(holder, chosen);
-    for (const machine of machines) this.#nodes[machine]!.erase();
-    const newCount = listed.filter((machine) => this.#nodes[machine]!.isNew).length;
-    if (2 * newCount >= listed.length) this.stateLosses.push(this.#world.time.nowMs);
+    const { files, time } = this.#world;
+    const listed = files[this.#usedFileIndexes[0]!]!.map((machine) => this.#nodes[machine]!);
+    const share = this.#random.between(0.2, 1);
+    for (const node of listed) if (this.#random.chance(share)) node.erase();
+    const newCount = listed.filter(({ isNew }) => isNew).length;
+    if (2 * newCount >= listed.length) this.stateLosses.push(time.nowMs);
   }
 
   /** Recreates a machine, unless it is the only one in some file that has been in the ring. */
@@ -152,11 +151,12 @@ export class RingListChanges {
     node.erase();
   }
 
-  /** Cuts the holder off, so that the next process of `supporter` is asked to vote against it. */
-  #leaveOneSupporter(holder: ProcessId, supporter: ProcessId): void {
-    const links = this.#injector.linksToAndFrom(holder)
-      .filter(({ from, to }) => from !== supporter && to !== supporter);
-    this.#injector.cutFor(links, this.#world.options.leaseMs);
+  /** Called when a node has confirmed its list. The operator may undo the change at that moment. */
+  onConfirmed(node: SimulatedRingNode): void {
+    const earlier = this.#earlierFiles.get(node.self);
+    if (this.#variant !== "undone" || earlier === undefined || this.#random.chance(0.5)) return;
+    if (!this.#keepsEnoughMachines(this.#world.files[earlier]!)) return;
+    this.#world.time.after(0, () => this.#restart(node, earlier, node.nextLeaseMs, true));
   }
 
   /**
@@ -214,6 +214,8 @@ export class RingListChanges {
     const { time, options: { leaseMs, startQuorum }, files, counts } = this.#world;
     const machines = this.#random.chance(0.3)
       ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
+      : this.#variant === "undone"
+      ? this.#replaceMinority()
       : this.#drawMachines();
     if (!this.#keepsEnoughMachines(machines)) return;
     counts.listChanges++;
@@ -243,10 +245,12 @@ export class RingListChanges {
     if (links.length > 0) this.#injector.cutFor(links, this.#random.between(0, maxMs));
   }
 
-  #restart(node: SimulatedRingNode, fileIndex: number, leaseMs: Millis): void {
+  #restart(node: SimulatedRingNode, fileIndex: number, leaseMs: Millis, isUndo = false): void {
     if (this.#world.isHealed || (node.nextFile === fileIndex && node.nextLeaseMs === leaseMs)) {
       return;
     }
+    if (isUndo) this.#earlierFiles.delete(node.self);
+    else this.#earlierFiles.set(node.self, node.nextFile);
     node.nextFile = fileIndex;
     node.nextLeaseMs = leaseMs;
     if (!node.isRunning) node.crash(0); // A process may be waiting for a longer lease to expire.
@@ -259,6 +263,13 @@ export class RingListChanges {
     const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
     const isAll = this.#world.options.startQuorum === "all";
     return newMachines.length < (isAll ? machines.length : majoritySize(machines.length));
+  }
+
+  /** Returns a bare majority of the latest file, and all machines that it doesn't list. */
+  #replaceMinority(): ProcessId[] {
+    const latest = this.#world.files[this.#usedFileIndexes.at(-1)!]!;
+    const removed = latest.slice(majoritySize(latest.length));
+    return [...this.#nodes.keys()].filter((machine) => !removed.includes(machine));
   }
 
   #drawMachines(): ProcessId[] {

@@ -426,12 +426,25 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       ...this.options,
       leaseMs: holder.leaseMs,
     });
-    this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy });
+    this.#killedJobs.push({ node, at, wasHolderHealthy: wasHealthy && !this.#mayHearLostRing });
+  }
+
+  /** Whether a late datagram may have announced an epoch of a ring whose state is lost. */
+  get #mayHearLostRing(): boolean {
+    const { leaseMs, faults: { lateDuplicateRate, clogs, clogMaxMs } } = this.options;
+    const delayMs = (lateDuplicateRate > 0 ? LATE_DUPLICATE_LEASES * leaseMs : 0) +
+      (clogs > 0 ? clogMaxMs : 0);
+    return this.#listChanges.stateLosses.some((at) => this.time.nowMs < at + delayMs + leaseMs);
   }
 
   /** Called right after a node has reached a trigger for targeted faults. */
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void {
     this.#targetedFaults.onTrigger(trigger, this.#nodes[self]!, partner);
+  }
+
+  /** Called when a node has answered a binding query. */
+  onConfirmed(self: ProcessId): void {
+    this.#listChanges.onConfirmed(this.#nodes[self]!);
   }
 
   /** Schedules the restart of a process that has exited. */

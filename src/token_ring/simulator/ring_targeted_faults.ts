@@ -130,8 +130,8 @@ export class RingTargetedFaults {
   // --- faults of the lock holder's supporters
 
   /**
-   * Leaves the lock holder with a bare majority of supporters. Then one supporter restarts, and the
-   * holder is cut off from all other nodes.
+   * Leaves the lock holder with a bare majority of supporters. Then one supporter restarts, perhaps
+   * without its state file, and the holder is cut off from all other nodes.
    */
   #restartInBareQuorum(): void {
     const { time, options: { nodes } } = this.#world;
@@ -151,9 +151,17 @@ export class RingTargetedFaults {
       if (this.#random.chance(0.3)) return this.#delayReplies(holder);
       const lastSupporter = supporters[0]!;
       this.#holderBySupporter.set(lastSupporter, holder);
-      if (this.#random.chance(0.5)) this.#injector.leave(lastSupporter);
+      if (this.#mayLoseState && this.#random.chance(0.3)) this.#nodes[lastSupporter]!.erase();
+      else if (this.#random.chance(0.5)) this.#injector.leave(lastSupporter);
       else this.#nodes[lastSupporter]!.crash(0);
     });
+  }
+
+  /** One lost state file is harmless if its machine must, and can, hear from all the others. */
+  get #mayLoseState(): boolean {
+    const { startQuorum, successorRequestRate, faults } = this.#world.options;
+    return startQuorum === "all" && successorRequestRate === 0 && faults.listChanges === 0 &&
+      faults.oneWayPartitionMs === 0 && this.#nodes.every(({ isNew }) => !isNew);
   }
 
   /**

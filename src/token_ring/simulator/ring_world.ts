@@ -46,5 +46,6 @@ export interface RingWorld {
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;
   onTokenLost(node: ProcessId, outageAt: Millis | null): void;
   onJobKilled(node: ProcessId, startedAt: Millis): void;
+  onConfirmed(self: ProcessId): void;
   onExit(self: ProcessId): void;
 }

@@ -521,6 +521,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           world.transmit(self, this.machines[to]!, this.#toPacket(to, message), message);
           if (world.isRejected(self, this.machines[to]!)) this.#scheduleRejection(to, message);
           if (message.type === "promise") world.onTrigger("vote", self, this.machines[to]!);
+          if (message.type === "report" && message.isBinding) world.onConfirmed(self);
           if (message.type === "renew" && message.isLease) {
             this.#onLeaseRequested(message.fence !== null);
           }

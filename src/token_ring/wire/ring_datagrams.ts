@@ -266,7 +266,7 @@ function messageLayouts(
       next,
       lastToken,
       viewNumber: count,
-      candidate: node,
+      toIncarnation: incarnation,
       fenceLimit: count,
     },
     refuse: { epoch, highestEpoch: epochOrNone, waitMs },
@@ -327,12 +327,9 @@ class Renumbering {
         return { ...message, view: this.#renumberView(message.view) };
       case "hello":
       case "want":
+      case "promise":
       case "report":
         return { ...message, next: this.#renumberNext(message.next) };
-      case "promise": {
-        const candidate = this.renumberNode(message.candidate);
-        return { ...message, candidate, next: this.#renumberNext(message.next) };
-      }
       case "ack":
       case "leave":
       case "support":
