@@ -12,9 +12,9 @@ import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
-import { currentFiles, DurableState, findFormerLists, isOwnFile } from "../protocol/durable_state.ts";
+import { currentFiles, DurableState, isOwnFile } from "../protocol/durable_state.ts";
 import { MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
-import { earlierLists, type Lines, type StateOwner, type VoteFileContents } from "../protocol/state_file.ts";
+import { earlierLists, type StateOwner, type VoteFileContents } from "../protocol/state_file.ts";
 import { parseVoteFile, type VoteFileReader } from "./vote_file_format.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 
@@ -69,11 +69,11 @@ export class RingVoteFile extends DurableState {
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
     const folder = await readFolder(path, owner);
     const files = new Map(folder.entries().filter(([, file]) => isOwnFile(file, owner)));
-    const formerLists = findFormerLists(folder.values(), owner);
+    const former = [...folder.values()].filter((file) => file.boundAddress === owner.boundAddress);
     const replacedPaths = [...files.keys()].filter((otherPath) => otherPath !== path);
     using locks = new DisposableStack();
     for (const replacedPath of replacedPaths) locks.use(new VoteFileLock(replacedPath, owner.node));
-    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime, formerLists);
+    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime, former);
     for (const replacedPath of replacedPaths) removeQuietly(replacedPath);
     return file;
   }
@@ -83,10 +83,10 @@ export class RingVoteFile extends DurableState {
     owner: VoteFileOwner,
     files: readonly VoteFileContents[],
     uptime: typeof Deno.osUptime,
-    formerLists: readonly Lines[] = [],
+    formerFiles: readonly VoteFileContents[] = [],
   ) {
     const write = (contents: VoteFileContents) => writeVoteFile(path, contents, owner.lock);
-    super(owner, files, { write, uptimeSeconds: uptime }, formerLists);
+    super(owner, files, { write, uptimeSeconds: uptime }, formerFiles);
     if (earlierLists(this.listState, owner.lines).length > MAX_PREVIOUS_LISTS) {
       throw new VoteFileError(
         `${path}: more than ${MAX_PREVIOUS_LISTS} changes of the machines are unfinished; start the node ` +

@@ -5,11 +5,10 @@
 
 import type { Millis } from "../../base/process.ts";
 import { renumberedVote } from "./acceptor.ts";
-import { MAX_PREVIOUS_LISTS, type Vote } from "./messages.ts";
+import type { Vote } from "./messages.ts";
 import { remainingQuarantineMs, supportExpirySeconds } from "./quarantine.ts";
 import {
   earlierLists,
-  type Lines,
   type ListState,
   MAX_EARLIER_RINGS,
   NEW_LIST_STATE,
@@ -39,36 +38,29 @@ export function isOwnFile(
       file.boundAddress === owner.boundAddress || shareAddress(file.lines, owner.lines));
 }
 
-/**
- * Returns the lists of the nodes that ran at the owner's address under other names. A renamed node
- * must account for them too.
- */
-export function findFormerLists(folder: Iterable<VoteFileContents>, owner: StateOwner): Lines[] {
-  const files = [...folder].filter(({ boundAddress }) => boundAddress === owner.boundAddress);
-  const previous = files.flatMap(({ listState }) => earlierLists(listState, []));
-  return earlierLists({ ...NEW_LIST_STATE, previous }, []).slice(-MAX_PREVIOUS_LISTS);
-}
-
 /** Returns the files that no later process has inherited from. Only format 1 can leave several. */
 export function currentFiles(files: readonly VoteFileContents[]): VoteFileContents[] {
   const latest = Math.max(...files.map(({ generation }) => generation));
   return files.filter(({ generation }) => generation === latest);
 }
 
-/** If several files are current, it is unknown which list came last, so they are all earlier ones. */
-function mergeListStates(files: readonly VoteFileContents[]): ListState {
-  const states = files.map(({ listState }) => listState);
-  const longestLeaseMs = Math.max(
-    ...files.flatMap(({ leaseMs, listState }) => [leaseMs, listState.longestLeaseMs]),
-  );
-  if (states.length === 1) return { ...states[0]!, longestLeaseMs };
+/** Returns a state in which all lists of these files are earlier ones. */
+function asEarlierLists(files: readonly VoteFileContents[]): ListState {
+  const previous = files.flatMap(({ listState }) => earlierLists(listState, []));
+  const leases = files.flatMap(({ leaseMs, listState }) => [leaseMs, listState.longestLeaseMs]);
   return {
     ...NEW_LIST_STATE,
-    previous: states.flatMap((state) => earlierLists(state, [])),
-    longestLeaseMs,
-    floor: Math.max(...states.map(({ floor }) => floor)),
-    hasTakenPart: states.some(({ hasTakenPart }) => hasTakenPart),
+    previous: earlierLists({ ...NEW_LIST_STATE, previous }, []),
+    longestLeaseMs: Math.max(0, ...leases),
+    floor: Math.max(0, ...files.map(({ listState }) => listState.floor)),
   };
+}
+
+function inheritListState(files: readonly VoteFileContents[]): ListState {
+  const merged = asEarlierLists(files);
+  if (files.length === 1) return { ...files[0]!.listState, longestLeaseMs: merged.longestLeaseMs };
+  // It is unknown which of the lists came last.
+  return { ...merged, hasTakenPart: files.some(({ listState }) => listState.hasTakenPart) };
 }
 
 function inheritVote(files: readonly VoteFileContents[], { list, self }: StateOwner): Vote {
@@ -87,13 +79,14 @@ export class DurableState {
 
   /**
    * @param ownFiles The node's files in this ring, with any list.
-   * @param formerLists The earlier lists of a node that has no such file.
+   * @param formerFiles The files of nodes with other names that had its address. A renamed node
+   * must account for their lists.
    */
   constructor(
     owner: StateOwner,
     ownFiles: readonly VoteFileContents[],
     disk: StateDisk,
-    formerLists: readonly Lines[] = [],
+    formerFiles: readonly VoteFileContents[] = [],
   ) {
     const { ring, list, lines, boundAddress, node, leaseMs } = owner;
     const files = currentFiles(ownFiles);
@@ -116,9 +109,7 @@ export class DurableState {
       fenceLimit: Math.max(0, ...files.map(({ fenceLimit }) => fenceLimit)),
       leaseMs,
       supportsUntilSeconds: null,
-      listState: files.length > 0
-        ? mergeListStates(files)
-        : { ...NEW_LIST_STATE, previous: formerLists },
+      listState: files.length > 0 ? inheritListState(files) : asEarlierLists(formerFiles),
     };
   }
 
