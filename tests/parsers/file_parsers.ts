@@ -40,7 +40,7 @@ import {
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
 import { formatSavedRun, parseSavedRun } from "../../src/simulation/host/saved_run_file.ts";
 import { parseScenario } from "../../src/tester/cli/sockets/scenario_file.ts";
-import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
+import { parseVoteFile } from "../../src/token_ring/host/vote_file_format.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import type { Parser } from "./parser.ts";
 import { JEPSEN_HISTORIES } from "./jepsen_histories.ts";
@@ -173,10 +173,47 @@ export const COSTS = JSON.stringify({
   costs: { datagrams: { runs: 10, median: 3.5, p95: 7, above: [[3.5, 5], [7, 1]] } },
 });
 
-export const VOTE = JSON.stringify({
-  ...{ format: "mpcomm token ring 1", ring: "00112233aabbccdd", machines: "0123456789abcdef" },
-  ...{ node: "a", epoch: 3, candidate: 2, leaseMs: 1500, supportsUntilSeconds: null },
-});
+export const VOTE_READER = {
+  ring: "0123456789abcdef",
+  list: "00112233aabbccdd",
+  lines: ["a 10.0.0.7:7001", "b 10.0.0.8:7001"],
+};
+
+const VOTE_FIELDS = {
+  node: "a",
+  epoch: 3,
+  candidate: 1,
+  leaseMs: 1500,
+  supportsUntilSeconds: null,
+};
+
+/** A token ring node's state file in each format. */
+export const VOTES = [
+  {
+    format: "mpcomm token ring 1",
+    ring: VOTE_READER.list,
+    machines: VOTE_READER.ring,
+    ...VOTE_FIELDS,
+  },
+  {
+    format: "mpcomm token ring 2",
+    ...VOTE_READER,
+    ...VOTE_FIELDS,
+    generation: 2,
+    boundAddress: "10.0.0.7:7001",
+    earlier: ["fedcba9876543210"],
+    fenceLimit: 1_800_000_000_010_000,
+    listState: {
+      list: VOTE_READER.lines,
+      stateId: 11,
+      start: { stateIds: [11, 12], absent: [], floor: 2, fenceLimit: 1_800_000_000_000_000 },
+      previous: [["a 10.0.0.7:7001"]],
+      longestLeaseMs: 1500,
+      floor: 2,
+      hasTakenPart: true,
+    },
+  },
+].map((contents) => JSON.stringify(contents));
 
 const PARTICIPANT_LOG = [
   "# store store-1 after 4 for ada",
@@ -393,15 +430,19 @@ export const FILE_PARSERS: readonly Parser[] = [
   },
   {
     what: "a vote",
-    samples: [bytesOf(VOTE)],
+    samples: VOTES.map((vote) => bytesOf(vote)),
     read(input) {
       try {
-        return parseVoteFile(input);
+        // A migrated file is only written after a process has added its own fields.
+        const file = parseVoteFile(input, VOTE_READER);
+        const boundAddress = file.boundAddress || "10.0.0.7:7001";
+        return { ...file, generation: file.generation || 1, boundAddress };
       } catch {
         return null; // Its user is told no more than that it is damaged.
       }
     },
-    write: (vote: ReturnType<typeof parseVoteFile>) => bytesOf(JSON.stringify(vote)),
+    // The two formats give the same fields in different orders.
+    write: (vote) => bytesOf(JSON.stringify(Object.fromEntries(Object.entries(vote).sort()))),
     isText: true,
   },
   {

@@ -37,13 +37,13 @@ import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
 import { parseSavedRun } from "../../src/simulation/host/saved_run_file.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
-import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
+import { parseVoteFile } from "../../src/token_ring/host/vote_file_format.ts";
 import { parseNodeNames } from "../../src/tester/cli/nodes_file.ts";
 import { parseRoster } from "../../src/tester/cli/roster.ts";
 import { parseScenario } from "../../src/tester/cli/sockets/scenario_file.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
-import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
+import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE_READER, VOTES } from "./file_parsers.ts";
 import { JEPSEN_HISTORIES } from "./jepsen_histories.ts";
 
 /** A reader of one kind of file. */
@@ -343,10 +343,10 @@ export const FILE_READERS: readonly FileReader[] = [
   {
     what: "a vote",
     sources: ["token_ring/host/ring_vote_file.ts"],
-    samples: [["json", `${VOTE}\n`]],
+    samples: VOTES.map((vote) => ["json", `${vote}\n`]),
     read(bytes) {
       try {
-        return parseVoteFile(bytes);
+        return parseVoteFile(bytes, VOTE_READER);
       } catch {
         refuse("damaged"); // As its caller does with any error.
       }

@@ -315,6 +315,7 @@ const LAST_TOKEN = ringNodes[1]!.encode(TOKENS);
 
 const LIST_PART = encodeListPart({
   ...{ group: GROUP, from: 1, leaseMs: 1500, wantsReply: true, size: 3, firstIndex: 1 },
+  phase: "quorum",
   machines: [
     { name: "a", address: { host: "10.0.0.7", port: 7001 } },
     { name: "é", address: { host: "2001:db8::1", port: 7001 } },

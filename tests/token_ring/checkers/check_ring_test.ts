@@ -147,6 +147,16 @@ Deno.test("a token that arrives twice, too early, or with a lower number", () =>
   }
 });
 
+Deno.test("an epoch may be used again once after state files were lost", () => {
+  const check = (builder, stateLosses) => checkOneToken(builder.history({ stateLosses }))?.property;
+  const reused = () => round().arrive(10, 1, 1).arrive(11, 2, 2);
+  assert.equal(check(reused(), [5]), undefined);
+  assert.equal(check(reused(), []), "one-token");
+  assert.equal(check(reused(), [0.5]), "one-token", "lost before the first token");
+  assert.equal(check(reused(), [12]), "one-token", "lost after the second token");
+  assert.equal(check(reused().arrive(12, 0, 1), [5]), "one-token", "a third token");
+});
+
 Deno.test("a superseded token beside a new one is still unique in its epoch", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(2, 1, 9, 2).arrive(3, 1, 2).arrive(
     4,

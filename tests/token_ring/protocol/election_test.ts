@@ -4,6 +4,7 @@ import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
 import { Campaign, Election } from "../../../src/token_ring/protocol/election.ts";
 import {
   MAX_EPOCH,
+  type PreVoteReply,
   type PromiseMessage,
   type Refuse,
 } from "../../../src/token_ring/protocol/messages.ts";
@@ -38,17 +39,30 @@ function promise(
   lastToken = NOTHING,
   viewNumber = 0,
 ): PromiseMessage {
-  return { type: "promise", epoch, incarnation, next: null, lastToken, viewNumber };
+  return {
+    type: "promise",
+    toIncarnation: 1,
+    epoch,
+    incarnation,
+    next: null,
+    lastToken,
+    viewNumber,
+    fenceLimit: 0,
+  };
 }
 
 function refusal(epoch: number, highestEpoch: number, waitMs: number): Refuse {
   return { type: "refuse", epoch, highestEpoch, waitMs };
 }
 
+function preVote(highestEpoch: number, waitMs: number): PreVoteReply {
+  return { type: "prevoteReply", highestEpoch, waitMs };
+}
+
 /** Makes a node ask for pre-votes and get them. Returns the epoch that it then proposes. */
 function proposed(one: Election, now: number): number | null | undefined {
   assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
-  for (const node of [1, 2]) one.receiveRefusal(node, refusal(1, 0, 0), now);
+  for (const node of [1, 2]) one.receivePreVote(node, preVote(0, 0), now);
   return one.advance(NOTHING, 0, now)?.epoch;
 }
 
@@ -58,8 +72,8 @@ Deno.test("without a majority of pre-votes, a node asks for no votes", () => {
     const now = one.deadline;
     assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
     // Pre-votes of different rounds don't add up.
-    one.receiveRefusal(1 + round, refusal(1, 4, 0), now);
-    one.receiveRefusal(4, refusal(1, 4, 500), now);
+    one.receivePreVote(1 + round, preVote(4, 0), now);
+    one.receivePreVote(4, preVote(4, 500), now);
     assert.equal(one.advance(NOTHING, 0, now), null);
   }
 });
@@ -68,9 +82,19 @@ Deno.test("the answers to a pre-vote give the candidate the epoch to ask for", (
   const { election: one } = election(4);
   const now = one.deadline;
   one.advance(NOTHING, 0, now);
-  one.receiveRefusal(1, refusal(1, 8, 0), now);
-  one.receivePromise(2, promise(1), now);
+  one.receivePreVote(1, preVote(8, 0), now);
+  one.receivePreVote(2, preVote(4, 0), now);
   assert.equal(one.advance(NOTHING, 0, now)?.epoch, 9);
+});
+
+Deno.test("a late vote or refusal doesn't count as a pre-vote", () => {
+  const { election: one } = election(4);
+  const now = one.deadline;
+  one.advance(NOTHING, 0, now);
+  one.receivePreVote(1, preVote(4, 0), now);
+  one.receiveRefusal(2, refusal(1, 4, 0), now);
+  one.receivePromise(3, promise(1));
+  assert.equal(one.advance(NOTHING, 0, now), null);
 });
 
 Deno.test("a node that has just seen the token gives a pre-vote only to a better-informed candidate", () => {
@@ -135,28 +159,28 @@ Deno.test("the candidate's own vote is cast last, when it decides", () => {
   const { election: one, acceptor } = election();
   one.start(0);
   const epoch = one.advance(NOTHING, 0, 0)!.epoch!;
-  one.receivePromise(1, promise(epoch), 1);
+  one.receivePromise(1, promise(epoch));
   assert.equal(one.tryWin(1), null);
   assert.equal(acceptor.vote.epoch, 0, "it has not voted, and refuses no token");
-  one.receivePromise(2, promise(epoch), 1);
+  one.receivePromise(2, promise(epoch));
   assert.deepEqual(one.tryWin(2)?.vote, { epoch, candidate: 0 });
   assert.deepEqual(acceptor.vote, { epoch, candidate: 0 });
 });
 
 Deno.test("a vote for another epoch, or twice by one node, makes no majority", () => {
   const one = candidate();
-  one.receivePromise(1, promise(1), 1);
-  one.receivePromise(1, promise(1), 1);
-  one.receivePromise(2, promise(2), 1);
+  one.receivePromise(1, promise(1));
+  one.receivePromise(1, promise(1));
+  one.receivePromise(2, promise(2));
   assert.equal(one.tryWin(1), null);
 });
 
 Deno.test("votes received before a heartbeat don't count after it", () => {
   const one = candidate();
-  one.receivePromise(1, promise(1), 1);
+  one.receivePromise(1, promise(1));
   one.resetTimer(1);
-  one.receivePromise(2, promise(1), 1);
-  one.receivePromise(3, promise(1), 1);
+  one.receivePromise(2, promise(1));
+  one.receivePromise(3, promise(1));
   assert.equal(one.tryWin(2), null);
 });
 
@@ -164,7 +188,7 @@ Deno.test("no token is made without the candidate's own vote, which a restart re
   const { election: one, acceptor } = election(4);
   const at = one.deadline;
   assert.equal(proposed(one, at), 5);
-  for (const node of [1, 2, 3, 4]) one.receivePromise(node, promise(5), 1);
+  for (const node of [1, 2, 3, 4]) one.receivePromise(node, promise(5));
   // It supports a token of epoch 4 by now: a process after it would ask for votes in 5 again.
   acceptor.support(4, false, at + 1);
   const result = one.tryWin(at + 1);
@@ -173,7 +197,7 @@ Deno.test("no token is made without the candidate's own vote, which a restart re
 
 Deno.test("the same epoch is asked for again, after pauses, and only of those who haven't voted", () => {
   const one = candidate();
-  one.receivePromise(3, promise(1, 77), 1);
+  one.receivePromise(3, promise(1, 77));
   const pauses: number[] = [];
   let last = 0;
   for (let i = 0; i < 10; i++) {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
+import { FENCE_BLOCK } from "../../../src/token_ring/protocol/fencing.ts";
 import { LeaseLayer } from "../../../src/token_ring/protocol/lease_layer.ts";
-import { fencingNumber, type Token } from "../../../src/token_ring/protocol/messages.ts";
+import type { Token } from "../../../src/token_ring/protocol/messages.ts";
 import { computeRingTiming, safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { TokenPassing } from "../../../src/token_ring/protocol/token_passing.ts";
 import { TokenTransport } from "../../../src/token_ring/protocol/token_transport.ts";
@@ -13,7 +14,7 @@ const SPAN_MS = safeLeaseMs(LEASE_MS);
 const TOKEN: Token = {
   epoch: 2,
   sequence: 5,
-  grants: 8,
+  fence: 8,
   waiting: [],
   view: { number: 1, members: [] },
 };
@@ -24,15 +25,22 @@ function nodeWithLease() {
   const record = (method) => (...args) => void outputs.push([method, ...args]);
   const ignore = () => {};
   const [granted, extended, lost] = ["granted", "extended", "lost"].map(record);
-  const outbox = { granted, extended, lost, send: ignore, quorumChanged: ignore } as never;
+  const outbox = {
+    granted,
+    extended,
+    lost,
+    send: ignore,
+    quorumChanged: ignore,
+    storeFenceLimit: ignore,
+  } as never;
   const context = ringContext(LEASE_MS, { outbox });
   const ring = new TokenPassing(0, 100);
   const acceptor = new Acceptor(context, 0);
-  const transport = new TokenTransport(context, ring, acceptor, 0);
+  const transport = new TokenTransport(context, ring, 0);
   const leases = new LeaseLayer(context, ring, acceptor, transport);
   const advance = (now) => leases.grantAndRenew(ring.nextStep(false, now), now);
-  const support = (sentAt) => {
-    const reply = { epoch: TOKEN.epoch, incarnation: 1, sentAt, isLease: true };
+  const support = (sentAt, fenceLimit = FENCE_BLOCK) => {
+    const reply = { epoch: TOKEN.epoch, incarnation: 1, sentAt, isLease: true, fenceLimit };
     for (const node of [1, 2]) {
       leases.receiveHeartbeatAck(node, { type: "support", ...reply }, sentAt);
     }
@@ -51,7 +59,7 @@ Deno.test("a grant needs enough lease for its user to be warned of the expiry", 
   assert.deepEqual(late.outputs, []);
   const { advance, outputs } = nodeWithLease();
   advance(SPAN_MS - NEEDED_MS - 1);
-  assert.deepEqual(outputs, [["granted", 7, fencingNumber({ epoch: 2, grants: 9 }), SPAN_MS]]);
+  assert.deepEqual(outputs, [["granted", 7, 9, SPAN_MS]]);
 });
 
 Deno.test("the lease of another epoch's token allows no grant", () => {
@@ -80,4 +88,16 @@ Deno.test("a released lease allows no grant", () => {
   leases.release();
   advance(0);
   assert.deepEqual(outputs, []);
+});
+
+Deno.test("the next block of fencing numbers needs support that names its limit", () => {
+  const { ring, advance, outputs, support } = nodeWithLease();
+  ring.receive({ ...TOKEN, fence: FENCE_BLOCK }, 1);
+  advance(1);
+  support(1, FENCE_BLOCK);
+  advance(1);
+  assert.deepEqual(outputs, []);
+  support(1, 2 * FENCE_BLOCK);
+  advance(1);
+  assert.deepEqual(outputs, [["granted", 7, FENCE_BLOCK + 1, 1 + SPAN_MS]]);
 });

@@ -98,7 +98,7 @@ Deno.test("whenever one of three stops receiving, the other two go on", () => {
   }
 });
 
-Deno.test("a candidate of an earlier version that hears nothing delays the others only once", () => {
+Deno.test("a candidate that hears nothing delays the others only once", () => {
   const ring = startedRing(3);
   ring.kill(0);
   const lastToken = { epoch: 1, sequence: 1e6 };
@@ -112,7 +112,7 @@ Deno.test("a candidate of an earlier version that hears nothing delays the other
   assert.ok(ring.isGranted(1, request));
 });
 
-Deno.test("an unanswered owner of an earlier version doesn't keep the lock from others", () => {
+Deno.test("an unanswered owner that keeps its token doesn't keep the lock from others", () => {
   const ring = startedRing(3);
   const { view } = ring.ring(0).status;
   ring.kill(0);
@@ -124,6 +124,7 @@ Deno.test("an unanswered owner of an earlier version doesn't keep the lock from 
         type: "renew",
         ...state,
         isLease: true,
+        fenceLimit: 0,
         fence: null,
         hasQuorum: false,
       });

@@ -2,14 +2,18 @@
 
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { GRANTS_PER_EPOCH, MAX_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
+import { FENCE_BLOCK, MAX_FENCE } from "../../../src/token_ring/protocol/fencing.ts";
+import { MAX_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
+import { machineIdOf } from "../../../src/token_ring/protocol/start_rule.ts";
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { RingDatagramCodec } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { RING_MESSAGES } from "../wire/ring_fixture.ts";
+import { linesOf } from "./machines.ts";
 
 const TYPES = [...Object.keys(RING_MESSAGES), "token", "support", "support", "promise"];
+const LINES = linesOf("abcde");
 
 /** Returns values for the fields of all messages, close enough to the node's state to affect it. */
 function drawFields(pick, nodes, status, now) {
@@ -23,12 +27,13 @@ function drawFields(pick, nodes, status, now) {
     number: pick(0, status.view.number + 1),
     members: drawNodes().map((node) => ({ node, ...drawProcess() })),
   };
-  const grants = pick(0, 5, GRANTS_PER_EPOCH - 2, GRANTS_PER_EPOCH);
+  const fence = pick(0, 5, 5, FENCE_BLOCK - 1, MAX_FENCE - 1, MAX_FENCE);
+  const drawIds = () => drawNodes().map((node) => machineIdOf(LINES[node]));
   return {
     ...drawVersion(),
     ...drawProcess(),
     toIncarnation: pick(1, 1, 1, 2),
-    token: { ...drawVersion(), grants, view, waiting: drawNodes() },
+    token: { ...drawVersion(), fence, view, waiting: drawNodes() },
     lastToken: drawVersion(),
     view,
     viewNumber: view.number,
@@ -38,16 +43,21 @@ function drawFields(pick, nodes, status, now) {
     hasQuorum: pick(true, false),
     highestEpoch: drawVersion().epoch,
     waitMs: pick(0, 100),
-    isChanging: pick(true, false),
+    fenceLimit: pick(0, FENCE_BLOCK, FENCE_BLOCK, FENCE_BLOCK, MAX_FENCE),
+    isBinding: pick(true, false),
+    stateId: pick(1, 1, 1, 2),
+    hasTakenPart: pick(true, false),
+    leaseMs: pick(0, 1000),
+    previous: pick([], [], [{ machines: drawIds(), gone: drawIds() }]),
+    stateIds: pick([], [1], [2]),
+    absent: drawIds(),
     floor: pick(0, drawVersion().epoch),
-    isEstablished: pick(true, false),
-    ids: drawNodes(),
-    previous: pick([], [drawNodes()]),
   };
 }
 
 /** Returns the options of node 0, with a state file that needn't be consistent. */
 function drawOptions(pick, size) {
+  const lines = LINES.slice(0, size);
   return {
     self: 0,
     size,
@@ -59,11 +69,18 @@ function drawOptions(pick, size) {
     vote: { epoch: pick(0, 0, 1, 3, MAX_EPOCH), candidate: pick(0, 1, 63) },
     isQuarantined: pick(true, false),
     history: {
-      ids: pick([0], []),
-      previous: pick([], [], [[0, 1]], [[]]),
-      floor: pick(0, 0, 2, 2, MAX_EPOCH),
-      isUsed: pick(true, false),
-      deadIds: pick([], [1]),
+      lines,
+      state: {
+        list: pick([], lines, lines, linesOf("abx")),
+        stateId: pick(0, 1),
+        start: pick(null, { stateIds: [1], absent: [], floor: 0, fenceLimit: 0 }),
+        previous: pick([], [], [linesOf("ab")], [[]]),
+        longestLeaseMs: pick(0, 1000),
+        floor: pick(0, 0, 2, 2, MAX_EPOCH),
+        hasTakenPart: pick(true, false),
+      },
+      deadNames: pick([], ["b"]),
+      unixTimeMs: () => pick(0, 0, 1e18),
     },
   };
 }
@@ -80,7 +97,6 @@ Deno.test("random well-formed messages and state files break no invariant", () =
     const nodes = Array.from({ length: size }, (_, node) => node);
     const numbers = pick(undefined, nodes.toReversed());
     const codecs = nodes.map((self) => new RingDatagramCodec({ group: 1, self, size, numbers }));
-    const stopped = { ids: [1], previous: [], floor: pick(0, 5), quarantineMs: pick(0, 1000) };
     const ring = new TokenRing(drawOptions(pick, size), outbox, random, now);
     const otherInputs = [
       () => ring.start(now),
@@ -88,15 +104,9 @@ Deno.test("random well-formed messages and state files break no invariant", () =
       () => ring.unlock(request - pick(0, 1, 2), now),
       () => ring.tick(now += pick(100, 1000)),
       () => ring.slept(pick(1, 1000), now),
-      () => ring.requireStartQuorum(now),
-      () => ring.addStoppedMachine(stopped, now),
-      () =>
-        ring.onOtherList({
-          sender: 1,
-          list: [0, 1, 9],
-          leaseMs: 1000,
-          hasQuorum: pick(false, true, true),
-        }, now),
+      () => ring.allowMajorityStart(now),
+      () => ring.declareDead(["x"], now),
+      () => ring.onOtherList(linesOf("abx"), 1000, pick("waiting", "started", "quorum"), now),
     ];
     for (let step = 0; step < 300; step++) {
       now += pick(0, 1, 30);
@@ -107,7 +117,17 @@ Deno.test("random well-formed messages and state files break no invariant", () =
       if (typeof decoded === "object") ring.receive(decoded.from, decoded.message, now);
     }
   }
-  for (const output of ["storeVote", "storeList", "granted", "extended", "lost", "left"]) {
+  for (
+    const output of [
+      "storeVote",
+      "storeFenceLimit",
+      "storeListState",
+      "granted",
+      "extended",
+      "lost",
+      "left",
+    ]
+  ) {
     assert.ok(outputs.has(output), `no input led to ${output}`);
   }
 });

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
-import { fencingNumber, GRANTS_PER_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
 import { safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { effort } from "../../effort.ts";
 import { epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
@@ -277,28 +276,6 @@ Deno.test("after a crash of the holder the next one has the lock within two seco
     ring.runUntil(() => ring.of("granted").length >= 2, 2000);
     ring.runUntilGranted(requests, 500);
   }
-});
-
-Deno.test("when an epoch has no fencing numbers left, a higher one begins", () => {
-  const ring = startedRing(2, 60_000);
-  const owner = ring.owners[0]!;
-  const { epoch, sequence, view } = ring.ring(owner).status;
-  const member = view.members.find(({ node }) => node === owner)!;
-  const grants = GRANTS_PER_EPOCH - 2;
-  ring.forge(1 - owner, owner, {
-    type: "token",
-    toIncarnation: member.incarnation,
-    token: { epoch, sequence: sequence + 1, grants, view, waiting: [] },
-  });
-  const last = ring.lock(owner, 1);
-  const next = ring.lock(owner, 1);
-  ring.runUntil(() => ring.isGranted(owner, next), 3000);
-  const [one, two] = ring.of("granted", owner);
-  assert.equal(one!.request, last);
-  assert.equal(one!.fence, fencingNumber({ epoch, grants: GRANTS_PER_EPOCH - 1 }));
-  const higher = Math.floor(two!.fence / GRANTS_PER_EPOCH);
-  assert.ok(higher > epoch);
-  assert.equal(two!.fence, fencingNumber({ epoch: higher, grants: 1 }));
 });
 
 Deno.test("many concurrent users at all nodes are all served", () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { FENCE_BLOCK } from "../../../src/token_ring/protocol/fencing.ts";
 import type { ProcessId } from "../../../src/base/process.ts";
 import { effort } from "../../effort.ts";
 import { assertServed, epochsOf, hold, REPAIR_MS, startedRing } from "./started_ring.ts";
@@ -206,14 +207,21 @@ Deno.test("a refusal of another token than ours changes nothing", () => {
   assert.equal(epochsOf(ring).length, 1);
 });
 
-Deno.test("support of an earlier process, of another epoch, or of the future is worth nothing", () => {
+Deno.test("support of an earlier process, of another epoch or limit, or of the future is worth nothing", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
   ring.fate = () => [];
   ring.lock(owner);
   const { epoch, view } = ring.ring(owner).status;
   const { incarnation } = view.members.find(({ node }) => node === owner)!;
-  const support = { type: "support", epoch, incarnation, sentAt: 0, isLease: true } as const;
+  const support = {
+    type: "support",
+    epoch,
+    incarnation,
+    sentAt: 0,
+    isLease: true,
+    fenceLimit: FENCE_BLOCK,
+  } as const;
   const now = ring.clock(owner);
   for (
     const wrong of [
@@ -221,6 +229,7 @@ Deno.test("support of an earlier process, of another epoch, or of the future is 
       { epoch: epoch + 1, sentAt: now },
       { sentAt: now + 1000 },
       { isLease: false, sentAt: now },
+      { fenceLimit: 0, sentAt: now },
     ]
   ) {
     for (const from of [0, 1, 2]) {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { Acceptor, renumberedVote } from "../../../src/token_ring/protocol/acceptor.ts";
 import { Election } from "../../../src/token_ring/protocol/election.ts";
-import { GRANTS_PER_EPOCH, isPreVote } from "../../../src/token_ring/protocol/messages.ts";
+import { FENCE_BLOCK } from "../../../src/token_ring/protocol/fencing.ts";
 import { RoundTrips } from "../../../src/token_ring/protocol/round_trips.ts";
 import { ringContext } from "./ring_context.ts";
 import { assertServed, begunRing, epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
@@ -49,14 +49,16 @@ Deno.test("a token that is refused while the lock is held is replaced before the
   ring.fate = (from) => from === 2 ? [] : [HOP_MS];
   const first = hold(ring, 0);
   const second = ring.lock(0);
-  ring.fate = (from, _to, { type }) => from === 2 && type === "propose" ? [] : [HOP_MS];
+  ring.fate = (from, _to, { type }) =>
+    from === 2 && (type === "prevote" || type === "propose") ? [] : [HOP_MS];
   ring.run(LEASE_MS);
   assert.deepEqual(ring.of("lost"), []);
 
   ring.fate = () => [HOP_MS];
   ring.unlock(0, first);
   ring.runUntilGranted([[0, second]]);
-  assert.ok(ring.of("granted")[1].fence > 2 * GRANTS_PER_EPOCH);
+  assert.ok(ring.ring(0).status.epoch >= 2);
+  assert.equal(ring.of("granted")[1].fence, FENCE_BLOCK + 1);
   ring.unlock(0, second);
   assertServed(ring, [2]);
 });
@@ -85,7 +87,7 @@ Deno.test("two waiting nodes whose vote requests cross need no second election",
   const delayed = new Map();
   ring.fate = (from, to, message) => {
     if (from === 0 || to === 0) return [];
-    if (delayed.size === 2 || message.type !== "propose" || isPreVote(message)) return [HOP_MS];
+    if (delayed.size === 2 || message.type !== "propose") return [HOP_MS];
     delayed.set(from, message);
     return [];
   };
@@ -150,7 +152,7 @@ Deno.test("of two candidates in one epoch, the one that has seen an older token 
   ring.restart(0);
   const candidates = new Set<number>();
   ring.fate = (from, _to, message) => {
-    if (message.type !== "propose" || isPreVote(message)) return [HOP_MS];
+    if (message.type !== "propose") return [HOP_MS];
     candidates.add(from);
     return from === 1 && candidates.size === 2 ? [HOP_MS] : [];
   };

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { MAX_NODES, type RingMember } from "../../../src/token_ring/protocol/messages.ts";
 import {
+  findOverruledMembers,
   findSuccessor,
   NO_VIEW,
   sortIntoRingOrder,
@@ -117,4 +118,13 @@ Deno.test("a view includes a process, and not the one that ran before it", () =>
   assert.ok(viewIncludes(view, 1, 101));
   assert.equal(viewIncludes(view, 1, 100), false);
   assert.equal(viewIncludes(view, 2, 102), false);
+});
+
+Deno.test("a member is overruled if its successor is taken, or would close a smaller circle", () => {
+  const overruled = (preferences) =>
+    findOverruledMembers(makeMembers(preferences)).map(({ node }) => node);
+  assert.deepEqual(overruled({ 0: 2, 1: 2, 2: null }), [1]);
+  assert.deepEqual(overruled({ 0: 1, 1: 0, 2: null }), [1]);
+  assert.deepEqual(overruled({ 0: 2, 1: 0, 2: 1 }), [], "a full circle");
+  assert.deepEqual(overruled({ 0: 7, 1: null }), [], "an absent successor");
 });

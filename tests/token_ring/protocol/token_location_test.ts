@@ -6,7 +6,7 @@ import { TokenPassing } from "../../../src/token_ring/protocol/token_passing.ts"
 const TO = { node: 1, incarnation: 11, next: null };
 
 function token(epoch: number, sequence: number): Token {
-  return { epoch, sequence, grants: 0, view: { number: 1, members: [TO] }, waiting: [] };
+  return { epoch, sequence, fence: 0, view: { number: 1, members: [TO] }, waiting: [] };
 }
 
 /** Node 0, which has the token if one is given. */

@@ -12,7 +12,7 @@ const IDLE_MS = 10;
 
 function tokenFor(order: number[]): Token {
   const members = order.map((node) => ({ node, incarnation: 1, next: null }));
-  return { epoch: 1, sequence: 0, grants: 0, waiting: [], view: { number: 1, members } };
+  return { epoch: 1, sequence: 0, fence: 0, waiting: [], view: { number: 1, members } };
 }
 
 /** Nodes that each take one step in a millisecond. The token starts at the first in the order. */

@@ -1,6 +1,6 @@
 /**
- * A ring in virtual time: real nodes, a network that the test controls, disks that keep votes, and
- * users that check mutual exclusion.
+ * A ring in virtual time: real nodes, a network that the test controls, disks that keep votes and
+ * fence limits, and users that check mutual exclusion. The list never changes; see `machines.ts`.
  *
  * ```ts
  * import { VirtualRing } from "./virtual_ring.ts";
@@ -67,7 +67,7 @@ export type RingEvent =
     | { readonly type: "unlocked"; readonly request: LockRequestId }
     | { readonly type: "lost"; readonly request: LockRequestId }
     | { readonly type: "busy"; readonly holder: ProcessId; readonly fence: number }
-    | { readonly type: "started without"; readonly absent: readonly ProcessId[] }
+    | { readonly type: "reserved"; readonly fenceLimit: number }
     | { readonly type: "left" }
   );
 
@@ -145,6 +145,7 @@ export class VirtualRing extends VirtualWorld {
           isQuarantined,
           next: next[node] ?? null,
           vote: this.#votes[node]!,
+          fenceLimit: this.#storedFenceLimit(node),
           ...this.#options.nodeOptions(node),
         },
         this.#outbox(node),
@@ -270,8 +271,8 @@ export class VirtualRing extends VirtualWorld {
     return {
       send: (to, message) => this.#send(node, to, message),
       storeVote: (vote) => record({ type: "stored", vote }),
-      storeList: () => {}, // The list never changes here.
-      startedWithout: (absent) => record({ type: "started without", absent }),
+      storeFenceLimit: (fenceLimit) => record({ type: "reserved", fenceLimit }),
+      storeListState: () => assert.fail("a node without a history has no list state"),
       tokenArrived: (token) => record({ type: "arrived", token }),
       viewChanged: (view) => record({ type: "viewed", view }),
       quorumChanged: (hasQuorum, reached) => record({ type: "quorum", hasQuorum, reached }),
@@ -310,7 +311,14 @@ export class VirtualRing extends VirtualWorld {
     assert.deepEqual(this.#votes[node], { epoch, candidate: node }, "its maker could forget it");
   }
 
+  #storedFenceLimit(node: ProcessId): number {
+    return this.of("reserved", node).at(-1)?.fenceLimit ?? 0;
+  }
+
   #send(from: ProcessId, to: ProcessId, message: RingMessage): void {
+    if ((message.type === "support" || message.type === "renew") && message.isLease) {
+      assert.ok(this.#storedFenceLimit(from) >= message.fenceLimit, "a limit could be forgotten");
+    }
     if (message.type === "promise") {
       const { epoch } = message;
       assert.deepEqual(this.#votes[from], { epoch, candidate: to }, "a promise could be forgotten");

@@ -15,7 +15,14 @@ const MACHINES = Array.from({ length: 64 }, (_, i) => ({
     port: 7001,
   },
 }));
-const HEAD = { group: 77, from: 3, leaseMs: 1500, wantsReply: true, size: MACHINES.length };
+const HEAD = {
+  group: 77,
+  from: 3,
+  leaseMs: 1500,
+  wantsReply: true,
+  size: MACHINES.length,
+  phase: "quorum",
+} as const;
 
 Deno.test("a list arrives in parts that fit into datagrams", () => {
   const read: RingListPart["machines"][number][] = [];
@@ -28,6 +35,21 @@ Deno.test("a list arrives in parts that fit into datagrams", () => {
     read.push(...machines);
   }
   assert.deepEqual(read, MACHINES);
+});
+
+Deno.test("a part has version 1, and ends with its sender's phase unless the sender waits", () => {
+  for (const [phase, tail] of [["waiting", []], ["started", [0]], ["quorum", [1]]] as const) {
+    const part = { ...HEAD, firstIndex: 0, machines: [], phase };
+    const elements = [1, LIST_KIND, 77, 3, 1500, true, 64, 0, [], ...tail];
+    assert.deepEqual(decodeValue(encodeListPart(part)), elements);
+    assert.deepEqual(decodeListPart(encodeListPart(part)), part);
+  }
+});
+
+Deno.test("the last element of a part from release 0.2.0 is read as a phase", () => {
+  const phaseOf = (ageMs) =>
+    decodeListPart(encodeValue([1, LIST_KIND, 77, 3, 1500, false, 64, 0, [], ageMs]))?.phase;
+  assert.deepEqual([812.5, null].map(phaseOf), ["quorum", "waiting"]);
 });
 
 Deno.test("other datagrams aren't decoded as parts of a list", () => {

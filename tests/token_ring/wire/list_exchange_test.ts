@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
+import { encodeValue } from "../../../src/codec/msgpack.ts";
 import { describeDifferences } from "../../../src/token_ring/host/ring_differences.ts";
-import { identifyRing, RingDestinations } from "../../../src/token_ring/host/ring_machines.ts";
+import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { decodeListPart, type RingMachine } from "../../../src/token_ring/wire/list_datagrams.ts";
 import { ListExchange } from "../../../src/token_ring/wire/list_exchange.ts";
@@ -17,7 +18,8 @@ const MACHINES: RingMachine[] = NAMES.map((name, i) => ({
 /** A node that knows only its own list, on a network without delays. */
 class Node {
   readonly warnings: string[] = [];
-  readonly otherLists: [sender: string, size: number][] = [];
+  readonly otherLists: [sender: string, size: number, phase: string][] = [];
+  readonly otherVersionHosts: string[] = [];
   readonly heard: { readonly from: string; readonly message: RingMessage }[] = [];
   readonly #changed = new Waiter(() => `${this.name} heard ${this.heard.length}`);
   /** How many datagrams about lists it has sent. */
@@ -45,8 +47,7 @@ class Node {
       machines,
       leaseMs,
       group: (await identifyRing(machines, leaseMs)).group,
-      isEncrypted: false,
-      destinations: new RingDestinations(machines, { address, onAccepted: null }),
+      hasHost: (host) => machines.some((machine) => machine.address.host === host),
       now: () => node.now,
       computeListId: (config, onId) => {
         node.verified = identifyRing(config.machines, config.leaseMs)
@@ -58,12 +59,10 @@ class Node {
         all.get(host)?.receive(bytes, address);
       },
       receive: (bytes, from) => node.receive(bytes, from),
-      ageMs: () => null,
-      sendToNode: () => assert.fail("only a node that yields relays a list"),
-      onOtherList: (sender, list) => {
-        node.otherLists.push([sender.name, list.length]);
-        return false;
-      },
+      phase: () => "started",
+      onOtherList: (sender, config, phase) =>
+        node.otherLists.push([sender.name, config.machines.length, phase]),
+      onOtherVersion: ({ host }) => node.otherVersionHosts.push(host),
       warn: (reason) => {
         node.warnings.push(reason);
         node.#changed.notify();
@@ -185,7 +184,7 @@ Deno.test("nodes of different rings both report the difference", async () => {
     assert.ok(warning.includes(toAda), warning);
     assert.equal(warning.includes("don't reread the file"), leaseMs === 1500, warning);
     assert.ok((await ben.warned()).includes(toBen), ben.warnings[0]);
-    assert.deepEqual(ada.otherLists[0], ["ben", machines.length]);
+    assert.deepEqual(ada.otherLists[0], ["ben", machines.length, "started"]);
     for (let i = 0; i < 9; i++) ben.send(RING_MESSAGES.hello, ada);
     assert.deepEqual([ada.warnings.length, ben.warnings.length, ada.heard.length], [1, 1, 0]);
   }
@@ -204,6 +203,20 @@ Deno.test("every node of another list learns of the ring: immediately, late, or 
     late.send(RING_MESSAGES.hello, ada);
     assert.match(await late.warned(), /^ada .* is in another ring/);
   }
+});
+
+Deno.test("a node of version 1 is reported, and gets our list if its own is unknown", async () => {
+  const all = new Map<string, Node>();
+  const ada = await Node.open(all, "ada", MACHINES.slice(0, 3));
+  const dan = await Node.open(all, "dan", MACHINES);
+  const helloOfVersion1 = async ({ machines }, from) =>
+    encodeValue([1, 18, (await identifyRing(machines, 1500)).group, from, 11, null]).slice();
+  ada.receive(await helloOfVersion1(ada, 1), MACHINES[1]!.address);
+  assert.equal(ada.listDatagrams, 0);
+  ada.receive(await helloOfVersion1(dan, 3), MACHINES[3]!.address);
+  await dan.warned();
+  assert.deepEqual(dan.otherLists[0], ["ada", 3, "started"]);
+  assert.deepEqual([ada.otherVersionHosts, ada.heard], [["10.0.0.2", "10.0.0.4"], []]);
 });
 
 Deno.test("a list that has a machine twice is another ring's", () => {

@@ -32,5 +32,4 @@ export const RING_REPLIES: RingReply[] = [
     malformed: 3,
   },
   { type: "error", reason: "" },
-  { type: "warning", reason: "c is absent" },
 ];

@@ -4,19 +4,21 @@ import { Frame } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import {
-  GRANTS_PER_EPOCH,
   MAX_EPOCH,
   MAX_INCARNATION,
+  MAX_LEASE_MS,
   MAX_NODES,
   type RingMessage,
 } from "../../../src/token_ring/protocol/messages.ts";
 import {
+  MAX_TOKEN_BYTES,
   MAX_WAIT_MS,
   RingDatagramCodec,
   type RingDecodeResult,
 } from "../../../src/token_ring/wire/ring_datagrams.ts";
+import { RingTemplates } from "../../../src/token_ring/wire/ring_templates.ts";
 import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
-import { GROUP, RING_MESSAGES, SIZE } from "./ring_fixture.ts";
+import { GROUP, RING_MESSAGES, SIZE, TOKEN } from "./ring_fixture.ts";
 
 const SENDER = new RingDatagramCodec({ group: GROUP, self: 0, size: SIZE });
 const RECEIVER = new RingDatagramCodec({ group: GROUP, self: 2, size: SIZE });
@@ -35,13 +37,33 @@ Deno.test("a series of tokens is read as it was written, whether or not the wait
   );
   const lists = [[], [], [1, 2], [1, 2], [2, 1], [0, 1], [0, 1], [0], [], [0, 1, 2], [0, 1, 2]];
   for (const [hop, waiting] of lists.entries()) {
-    const token = { ...RING_MESSAGES.token.token, sequence: 120 + hop, grants: 50 * hop, waiting };
+    const token = { ...RING_MESSAGES.token.token, sequence: 120 + hop, fence: 50 * hop, waiting };
     const message = { ...RING_MESSAGES.token, token };
     const bytes = sender!.encode(message);
     const firstUse = new RingDatagramCodec({ group: GROUP, self: 0, size: SIZE });
     assert.deepEqual(bytes, firstUse.encode(message));
     assert.deepEqual(receiver!.decode(bytes), { from: 0, message });
   }
+});
+
+Deno.test("tokens with fencing numbers above 2^32 are written and read with the template", () => {
+  const encodeFully = (message) =>
+    new RingDatagramCodec({ group: GROUP, self: 0, size: SIZE }).encode(message);
+  const withFence = (fence) => ({ ...RING_MESSAGES.token, token: { ...TOKEN, fence } });
+  const first = withFence(1_800_000_000_000_000);
+  const fullyEncoded: unknown[] = [];
+  const templates = new RingTemplates((message) => {
+    fullyEncoded.push(message);
+    return encodeFully(message);
+  });
+  const buffer = new Uint8Array(MAX_TOKEN_BYTES);
+  const write = (message) => buffer.slice(0, templates.writeToken(message, 0, buffer, 0));
+  templates.rememberTemplate(write(first), { from: 0, message: first });
+  for (const message of [2 ** 32 - 1, 2 ** 32, 1_800_000_000_000_001, MAX].map(withFence)) {
+    assert.deepEqual(write(message), encodeFully(message));
+    assert.deepEqual(templates.read(write(message)), { from: 0, message });
+  }
+  assert.deepEqual(fullyEncoded, [first]);
 });
 
 Deno.test("the largest numbers and views of a ring are read as they were written", () => {
@@ -52,7 +74,7 @@ Deno.test("the largest numbers and views of a ring are read as they were written
   }));
   const view = { number: MAX, members };
   const waiting = members.map(({ node }) => node);
-  const token = { epoch: MAX_EPOCH, sequence: MAX, grants: GRANTS_PER_EPOCH, view, waiting };
+  const token = { epoch: MAX_EPOCH, sequence: MAX, fence: MAX, view, waiting };
   const messages: RingMessage[] = [
     { type: "token", toIncarnation: MAX_INCARNATION, token },
     { ...RING_MESSAGES.renew, epoch: MAX_EPOCH, sequence: MAX, view, sentAt: -0.1, fence: null },
@@ -70,21 +92,10 @@ Deno.test("the largest numbers and views of a ring are read as they were written
   }
 });
 
-Deno.test("in a closed ring, a promise names its candidate, also in a reordered list", () => {
-  const message = { ...RING_MESSAGES.promise, candidate: 2 };
-  const ring = { group: GROUP, size: SIZE, isEncrypted: true };
-  const [sender, receiver, open] = [
-    new RingDatagramCodec({ ...ring, self: 0 }),
-    new RingDatagramCodec({ ...ring, self: 0, numbers: [2, 1, 0] }),
-    new RingDatagramCodec({ ...ring, self: 2, isEncrypted: false }),
-  ];
-  const bytes = sender!.encode(message);
-  assert.deepEqual(receiver!.decode(bytes), {
-    from: 2,
-    message: { ...message, candidate: 0, next: 2 },
-  });
-  assert.equal(open!.decode(bytes), "malformed");
-  assert.equal(SENDER.encode(message).toHex(), SENDER.encode(RING_MESSAGES.promise).toHex());
+Deno.test("a ring's datagram of another version is recognized, whatever its list and length", () => {
+  for (const header of [[1, 17, GROUP, 0], [1, 29, GROUP + 1, 9], [3, 16, GROUP, 0]]) {
+    assert.equal(RECEIVER.decode(encodeValue([...header, 2, 1000]).slice()), "other version");
+  }
 });
 
 Deno.test("a ring is bounded", () => {
@@ -129,8 +140,9 @@ function forged(type: RingMessage["type"], changes: Record<number, unknown>): Ui
 const FORGED: Record<string, Uint8Array> = {
   "no array": encodeValue({ type: "ack" }).slice(),
   "an empty array": encodeValue([]).slice(),
-  "a header alone": encodeValue([1, 17, GROUP, 0]).slice(),
-  "format 2": forged("ack", { 0: 2 }),
+  "a header alone": encodeValue([2, 17, GROUP, 0]).slice(),
+  "a version that is text": forged("ack", { 0: "2" }),
+  "another version without a group": forged("ack", { 0: 1, 2: null }),
   "kind 26": forged("ack", { 1: 26 }),
   "the kind of another message": forged("ack", { 1: 16 }),
   "a group that is no integer": forged("ack", { 2: 1.5 }),
@@ -150,7 +162,7 @@ const FORGED: Record<string, Uint8Array> = {
   "a promise with a preferred successor outside the file": forged("promise", { 6: 3 }),
   "a token to incarnation 0": forged("token", { 4: 0 }),
   "a token of epoch 0": forged("token", { 5: 0 }),
-  "a token of too many grants": forged("token", { 7: GRANTS_PER_EPOCH + 1 }),
+  "a token with the fencing number 2^53": forged("token", { 7: 2 ** 53 }),
   "a token that is waited for by who is in no file": forged("token", { 8: [3] }),
   "a token that is waited for twice": forged("token", { 8: [1, 2, 1] }),
   "a token that is waited for by a number": forged("token", { 8: 1 }),
@@ -168,15 +180,24 @@ const FORGED: Record<string, Uint8Array> = {
   "a clock that is none": forged("renew", { 7: NaN }),
   "a clock of infinity": forged("renew", { 7: Infinity }),
   "a lease that is a number": forged("renew", { 8: 1 }),
-  "a fencing number below 0": forged("renew", { 9: -1 }),
-  "a quorum that is a number": forged("renew", { 10: 1 }),
-  "a renewal with who is in no file": forged("renew", { 12: [3, 11, null] }),
+  "a fence limit of 2^53": forged("renew", { 9: 2 ** 53 }),
+  "a fencing number below 0": forged("renew", { 10: -1 }),
+  "a quorum that is a number": forged("renew", { 11: 1 }),
+  "a renewal with who is in no file": forged("renew", { 13: [3, 11, null] }),
   "support of epoch 0": forged("support", { 4: 0 }),
   "support at no time": forged("support", { 6: "now" }),
   "a proposal after an epoch below 0": forged("propose", { 6: -1 }),
   "a promise of a view below 0": forged("promise", { 9: -1 }),
   "a refusal with a wait below 0": forged("refuse", { 6: -0.5 }),
   "a refusal with a wait of no end": forged("refuse", { 6: Infinity }),
+  "a promise to incarnation 0": forged("promise", { 10: 0 }),
+  "a pre-vote with a wait below 0": forged("prevoteReply", { 5: -1 }),
+  "a report with a preferred successor outside the file": forged("report", { 9: 3 }),
+  "a report with too long a lease": forged("report", { 12: MAX_LEASE_MS + 1 }),
+  "a report with half an earlier list": forged("report", { 13: [[7]] }),
+  "a report with 17 earlier lists": forged("report", { 13: Array(34).fill([7]) }),
+  "a start with 65 state IDs": forged("started", { 4: Array(65).fill(7) }),
+  "a start with a floor beyond the last epoch": forged("started", { 6: MAX_EPOCH + 1 }),
 };
 
 Deno.test("the forged datagrams are valid before they are changed", () => {
@@ -193,5 +214,5 @@ testMessageReader<Exclude<RingDecodeResult, string>>({
     new RingDatagramCodec({ group: GROUP, self: from, size: SIZE }).encode(message),
   valid: VALID,
   forged: FORGED,
-  beginning: [0x96, 1, 17],
+  beginning: [0x96, 2, 17],
 });

@@ -23,7 +23,7 @@ const MEMBERS: readonly RingMember[] = [
 export const VIEW: RingView = { number: 4, members: MEMBERS };
 
 /** A token that a node is waiting for. */
-export const TOKEN: Token = { epoch: 2, sequence: 1000, grants: 5, view: VIEW, waiting: [1] };
+export const TOKEN: Token = { epoch: 2, sequence: 1000, fence: 5, view: VIEW, waiting: [1] };
 
 /** One of each kind. */
 export const RING_MESSAGES = {
@@ -40,10 +40,18 @@ export const RING_MESSAGES = {
     incarnation: 11,
     sentAt: 1500.25,
     isLease: true,
+    fenceLimit: 2_000_010_000,
     fence: 2_000_000_006,
     hasQuorum: true,
   },
-  support: { type: "support", epoch: 2, incarnation: 11, sentAt: 1500.25, isLease: true },
+  support: {
+    type: "support",
+    epoch: 2,
+    incarnation: 11,
+    sentAt: 1500.25,
+    isLease: true,
+    fenceLimit: 2_000_010_000,
+  },
   propose: { type: "propose", epoch: 3, incarnation: 11, lastToken: { epoch: 2, sequence: 1000 } },
   promise: {
     type: "promise",
@@ -52,16 +60,31 @@ export const RING_MESSAGES = {
     next: 0,
     lastToken: { epoch: 2, sequence: 1001 },
     viewNumber: 4,
+    toIncarnation: 11,
+    fenceLimit: 2_000_010_000,
   },
   refuse: { type: "refuse", epoch: 3, highestEpoch: 4, waitMs: 812.5 },
-  dead: { type: "dead", ids: [7, 0xffff_ffff] },
-  query: { type: "query", incarnation: 11, isChanging: true },
+  query: { type: "query", incarnation: 11, sentAt: 250.5, isBinding: true },
   report: {
     type: "report",
-    toIncarnation: 11,
-    floor: 5,
-    isEstablished: false,
-    ids: [4_000_000_000, 7],
-    previous: [[7, 8, 9], [7]],
+    incarnation: 11,
+    sentAt: 250.5,
+    isBinding: true,
+    stateId: 4_000_000_000,
+    hasTakenPart: true,
+    next: 1,
+    highestEpoch: 4,
+    fenceLimit: 1_800_000_000_000_000,
+    leaseMs: 1500,
+    previous: [{ machines: [7, 8, 0xffff_ffff], gone: [7] }, { machines: [7], gone: [] }],
   },
+  started: {
+    type: "started",
+    stateIds: [11, 4_000_000_000],
+    absent: [8],
+    floor: 5,
+    fenceLimit: 1_800_000_000_000_000,
+  },
+  prevote: { type: "prevote", lastToken: { epoch: 2, sequence: 1000 } },
+  prevoteReply: { type: "prevoteReply", highestEpoch: 2, waitMs: 812.5 },
 } as const satisfies { readonly [Type in RingMessage["type"]]: RingMessage };
