@@ -4,9 +4,15 @@ import { formatAddress } from "../../src/base/address.ts";
 import { encodeFrame } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
 import { identifyRing } from "../../src/token_ring/host/ring_machines.ts";
-import { GRANTS_PER_EPOCH, MAX_EPOCH, MAX_NODES } from "../../src/token_ring/protocol/messages.ts";
+import { MAX_FENCE } from "../../src/token_ring/protocol/fencing.ts";
+import {
+  MAX_EPOCH,
+  MAX_NODES,
+  MAX_PREVIOUS_LISTS,
+} from "../../src/token_ring/protocol/messages.ts";
 import {
   MAX_WAIT_MS,
+  RING_VERSION,
   RingDatagramCodec,
   RingDatagramKind,
 } from "../../src/token_ring/wire/ring_datagrams.ts";
@@ -50,7 +56,8 @@ Deno.test("docs/wire/token-ring.md: the group of the examples is that of their m
   assert.deepEqual(numbersBeside(sentence, /`group`/).slice(-2), [RING_LEASE_MS, RING_GROUP]);
 });
 
-Deno.test("docs/wire/token-ring.md: the kinds of a ring's datagrams are those of the program", () => {
+Deno.test("docs/wire/token-ring.md: the version and the kinds of datagrams are the program's", () => {
+  assert.match(page, new RegExp(`^\\| 0 +\\| version \\| int +\\| ${RING_VERSION} `, "m"));
   for (const [name, kind] of Object.entries(RingDatagramKind)) {
     assert.match(page, new RegExp(`^\\| ${kind} +\\| \`${name}\` +\\|`, "m"));
   }
@@ -59,6 +66,7 @@ Deno.test("docs/wire/token-ring.md: the kinds of a ring's datagrams are those of
 Deno.test("docs/wire/token-ring.md: the limits of a ring are those of the program", () => {
   assert.equal(limit("machines of a token ring"), MAX_NODES);
   assert.equal(limit("epochs of a token ring"), MAX_EPOCH);
-  assert.equal(limit("grants in an epoch"), GRANTS_PER_EPOCH);
+  assert.equal(limit("fencing number"), MAX_FENCE);
+  assert.equal(limit("earlier lists of a node"), MAX_PREVIOUS_LISTS);
   assert.equal(limit("wait in a `refuse`"), MAX_WAIT_MS);
 });
