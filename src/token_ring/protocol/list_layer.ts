@@ -193,6 +193,18 @@ export class ListLayer {
     return true;
   }
 
+  /**
+   * Records that a node takes part in the ring. If it was absent at the start, it is no longer
+   * admitted as a late machine: with a new state file, it may have forgotten a vote or its support.
+   */
+  recordPresence(node: ProcessId): void {
+    const { start } = this.#state;
+    const id = this.#ids[node]!;
+    if (!start?.absent.includes(id)) return;
+    const absent = start.absent.filter((other) => other !== id);
+    this.#store({ ...this.#state, start: { ...start, absent } });
+  }
+
   /** Records a ring that runs on some of the listed machines as an earlier list. */
   receiveOtherList(lines: Lines, leaseMs: Millis, now: Millis): void {
     const { previous, longestLeaseMs } = this.#state;

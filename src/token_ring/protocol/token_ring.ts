@@ -240,6 +240,7 @@ export class TokenRing {
   }
 
   #receiveInRing(from: ProcessId, message: RingMessage, now: Millis): void {
+    this.#lists?.recordPresence(from);
     switch (message.type) {
       case "token":
         this.#receiveToken(from, message, now);

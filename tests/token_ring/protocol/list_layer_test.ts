@@ -341,3 +341,24 @@ Deno.test("an earlier list has ended if all its machines report, even without st
   machines.boot("abcd", "abcd");
   assert.equal(machines.served(), "abcd");
 });
+
+Deno.test("a machine that joined late isn't taken for a new one after losing its state file", () => {
+  const machines = new Machines();
+  machines.boot("ab", "abc", { next: { a: "b", b: "a" } });
+  assert.equal(machines.served(), "ab");
+  machines.boot("c", "abc");
+  assert.equal(machines.served(), "abc");
+  // Machine a holds the lock with c's support alone, which c then forgets.
+  machines.runUntil(() => machines.grants.at(-1)!.machine === "c");
+  machines.holdMs = Infinity;
+  machines.runUntil(() => machines.grants.at(-1)!.machine === "a");
+  machines.isolate("b");
+  machines.run(2 * LEASE_MS);
+  machines.isolate("a");
+  machines.erase("c");
+  machines.boot("c", "abc");
+  assert.equal(machines.served(), "");
+  machines.holdMs = 200;
+  machines.heal();
+  machines.runUntilJoined("c");
+});
