@@ -337,9 +337,13 @@ export class ListLayer {
   }
 
   #describeEarlier(lines: Lines): EarlierList {
-    const ownName = lineName(this.#history.lines[this.#context.self]!);
+    const { self } = this.#context;
+    const ownName = lineName(this.#history.lines[self]!);
+    // A node counts once: by its address, or by its name if it has moved to a new address.
+    const hasMoved = this.#state.hasTakenPart &&
+      !this.#earlierLists.flat().some((line) => machineIdOf(line) === this.#ids[self]);
     const isGone = (line: string) =>
-      (lineName(line) === ownName && this.#state.hasTakenPart) ||
+      (hasMoved && lineName(line) === ownName) ||
       (this.#deadNames.includes(lineName(line)) && !this.#ids.includes(machineIdOf(line)));
     return { machines: lines.map(machineIdOf), gone: lines.filter(isGone).map(machineIdOf) };
   }

@@ -177,6 +177,27 @@ Deno.test("a machine that moves with its state file counts towards the earlier l
   assert.equal(machines.served(), "bx");
 });
 
+Deno.test("a machine doesn't count for the namesake that has replaced it", () => {
+  const machines = Machines.running("abc");
+  machines.kill("a");
+  machines.boot("xbc", "a@x bc");
+  assert.equal(machines.served(), "bcx");
+  machines.boot("a", "ab");
+  machines.run(LEASE_MS);
+  machines.boot("b", "ab");
+  assert.equal(machines.served(), "cx");
+});
+
+Deno.test("a machine that moves to another machine's address doesn't count for both", () => {
+  const machines = Machines.running("abc");
+  machines.moveDisk("b", "x");
+  machines.moveDisk("a", "b");
+  machines.isolate("b");
+  machines.boot("b", "a@b");
+  machines.boot("xc", "b@x c");
+  assert.equal(machines.served(), "cx");
+});
+
 /** Machine a reports to d with the list "abd", and returns to "abc". Then b moves to "abd". */
 function undoChange(): Machines {
   const machines = Machines.running("abc");
