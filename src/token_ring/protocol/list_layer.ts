@@ -23,6 +23,7 @@ import {
   type ListReport,
   type MachineId,
   type MachineList,
+  MAX_LEASE_MS,
   MAX_PREVIOUS_LISTS,
   type NodeReport,
   type RingStart,
@@ -211,7 +212,7 @@ export class ListLayer {
     const known = [this.#history.lines, ...this.#earlierLists];
     const isNew = !known.some((list) => isSameList(list, lines));
     if (this.#waitReason === null || !isNew || known.length > MAX_PREVIOUS_LISTS) return;
-    if (!shareAddress(lines, this.#history.lines)) return;
+    if (leaseMs > MAX_LEASE_MS || !shareAddress(lines, this.#history.lines)) return;
     RING_COVERAGE_POINTS.otherListLearned.hit();
     this.#unchangedSince = now;
     this.#store({

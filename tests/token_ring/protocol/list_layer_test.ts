@@ -1,6 +1,7 @@
 /** Scenes of the rule in `start_rule.ts`: first starts, changed lists and lost state files. */
 
 import assert from "node:assert/strict";
+import { MAX_LEASE_MS } from "../../../src/token_ring/protocol/messages.ts";
 import { LEASE_MS, linesOf, Machines } from "./machines.ts";
 
 const MAJORITY = { startQuorum: "majority" } as const;
@@ -300,6 +301,14 @@ Deno.test("another node's typo doesn't become an earlier list", () => {
   machines.boot("a", "ab");
   machines.boot("b", "abxyz");
   assert.equal(machines.served(), "");
+  machines.boot("b", "ab");
+  assert.equal(machines.served(), "ab");
+});
+
+Deno.test("a list with an impossible lease doesn't make a node's reports malformed", () => {
+  const machines = new Machines();
+  machines.boot("a", "ab");
+  machines.do("a", (ring, now) => ring.onOtherList(linesOf("a"), MAX_LEASE_MS + 1, "quorum", now));
   machines.boot("b", "ab");
   assert.equal(machines.served(), "ab");
 });
