@@ -211,6 +211,7 @@ export const VOTES = [
       longestLeaseMs: 1500,
       floor: 2,
       hasTakenPart: true,
+      ownLine: "",
     },
   },
 ].map((contents) => JSON.stringify(contents));

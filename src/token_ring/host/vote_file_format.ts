@@ -22,6 +22,7 @@ import {
   type RingStart,
 } from "../protocol/messages.ts";
 import {
+  lineName,
   type ListState,
   MAX_EARLIER_RINGS,
   type StateOwner,
@@ -74,6 +75,7 @@ const checkContents: Check<VoteFileContents> = record<VoteFileContents>({
     longestLeaseMs: leaseMs,
     floor: epoch,
     hasTakenPart: boolean,
+    ownLine: text(0, 512),
   }),
 });
 
@@ -149,6 +151,7 @@ function migrateFormat1(
       longestLeaseMs: Math.min(MAX_LEASE_MS, longestLeaseMs),
       floor,
       hasTakenPart: epoch > 0,
+      ownLine: (isInRing && lines.find((line) => lineName(line) === node)) || "",
     },
   };
 }

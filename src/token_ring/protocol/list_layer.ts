@@ -81,6 +81,8 @@ export class ListLayer {
   readonly #ids: readonly MachineId[];
   #state: ListState;
   readonly #peers = new Map<ProcessId, Peer>();
+  /** The process of each node that has last sent a query. */
+  readonly #incarnations = new Map<ProcessId, number>();
   /** Since when this node's own report has been the same. */
   #unchangedSince: Millis;
   #deadNames: readonly string[];
@@ -169,7 +171,9 @@ export class ListLayer {
     else if (isBinding && !this.#isCommitted) this.#store(this.#committedState);
     outbox.send(from, { type: "report", incarnation, sentAt, isBinding, ...this.#report });
     // The sender may have just come up, and may be the last machine that this node waits for.
-    if (this.#waitReason !== null && !this.#isHeard(from, now)) outbox.send(from, this.#query(now));
+    const isNewProcess = this.#incarnations.get(from) !== incarnation;
+    this.#incarnations.set(from, incarnation);
+    if (this.#waitReason !== null && isNewProcess) outbox.send(from, this.#query(now));
   }
 
   receiveReport(from: ProcessId, report: ListReport, now: Millis): void {
@@ -254,14 +258,10 @@ export class ListLayer {
     return { type: "query", incarnation, sentAt: now, isBinding: this.#isBinding };
   }
 
-  #isHeard(node: ProcessId, now: Millis): boolean {
-    return now < (this.#peers.get(node)?.heardAt ?? -Infinity) + REPORT_EXPIRY_MS;
-  }
-
   #collectReports(now: Millis): Reports {
     const reports = new Map([[this.#context.self, this.#report]]);
-    for (const [node, { report }] of this.#peers) {
-      if (this.#isHeard(node, now)) reports.set(node, report);
+    for (const [node, { report, heardAt }] of this.#peers) {
+      if (now < heardAt + REPORT_EXPIRY_MS) reports.set(node, report);
     }
     return reports;
   }
@@ -339,12 +339,10 @@ export class ListLayer {
 
   #describeEarlier(lines: Lines): EarlierList {
     const { self } = this.#context;
-    const ownName = lineName(this.#history.lines[self]!);
-    // A node counts once: by its address, or by its name if it has moved to a new address.
-    const hasMoved = this.#state.hasTakenPart &&
-      !this.#earlierLists.flat().some((line) => machineIdOf(line) === this.#ids[self]);
+    // A node counts once: at its address, or at the one that it has moved from.
+    const hasMoved = !lines.map(machineIdOf).includes(this.#ids[self]!);
     const isGone = (line: string) =>
-      (hasMoved && lineName(line) === ownName) ||
+      (hasMoved && line === this.#state.ownLine) ||
       (this.#deadNames.includes(lineName(line)) && !this.#ids.includes(machineIdOf(line)));
     return { machines: lines.map(machineIdOf), gone: lines.filter(isGone).map(machineIdOf) };
   }
@@ -360,6 +358,7 @@ export class ListLayer {
       longestLeaseMs: this.#context.leaseMs,
       floor: Math.max(this.#state.floor, start.floor),
       hasTakenPart: true,
+      ownLine: this.#history.lines[this.#context.self]!,
     });
     this.#waitReason = null;
   }

@@ -66,6 +66,8 @@ export interface ListState {
   readonly floor: number;
   /** Whether the node has ever taken part in the ring with this file. */
   readonly hasTakenPart: boolean;
+  /** The line with which it last took part; empty if that is unknown. */
+  readonly ownLine: string;
 }
 
 /** The state of a node without a file. */
@@ -77,6 +79,7 @@ export const NEW_LIST_STATE: ListState = {
   longestLeaseMs: 0,
   floor: 0,
   hasTakenPart: false,
+  ownLine: "",
 };
 
 /** Returns the lists that a node must account for before it takes part with `lines`. */

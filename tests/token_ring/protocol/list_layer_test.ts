@@ -189,6 +189,26 @@ Deno.test("a machine doesn't count for the namesake that has replaced it", () =>
   assert.equal(machines.served(), "cx");
 });
 
+Deno.test("a machine doesn't count for its namesake after it has moved, either", () => {
+  const machines = Machines.running("abc");
+  machines.moveDisk("a", "y");
+  machines.boot("xbc", "a@x bc");
+  assert.equal(machines.served(), "bcx");
+  machines.boot("y", "a@y b");
+  machines.run(LEASE_MS);
+  machines.boot("b", "a@y b");
+  assert.equal(machines.served(), "cx");
+});
+
+Deno.test("waiting nodes don't flood a path that loses their reports", () => {
+  const machines = new Machines();
+  let queries = 0;
+  machines.isDelivered = (_from, _to, { type }) => type === "query" && ++queries > 0;
+  machines.boot("ab", "ab");
+  machines.run(1000);
+  assert.ok(queries >= 8 && queries <= 12, `${queries}`);
+});
+
 Deno.test("a machine that moves to another machine's address doesn't count for both", () => {
   const machines = Machines.running("abc");
   machines.moveDisk("b", "x");

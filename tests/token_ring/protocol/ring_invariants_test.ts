@@ -78,6 +78,7 @@ function drawOptions(pick, size) {
         longestLeaseMs: pick(0, 1000),
         floor: pick(0, 0, 2, 2, MAX_EPOCH),
         hasTakenPart: pick(true, false),
+        ownLine: "",
       },
       deadNames: pick([], ["b"]),
       unixTimeMs: () => pick(0, 0, 1e18),

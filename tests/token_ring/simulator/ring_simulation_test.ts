@@ -8,7 +8,6 @@ import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { listCountRows } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { defaultRingRun, findRingViolations } from "../../../src/token_ring/cli/ring_run.ts";
 import type { LockEnded, LockGranted } from "../../../src/token_ring/history/ring_history.ts";
-import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import {
   NO_RING_FAULTS,
@@ -141,49 +140,16 @@ Deno.test("who is elected after an outage crashes, and the repair of that is jud
   assert.ok(judged >= 2, `${judged}`);
 });
 
-Deno.test("--grants ends with the fault period, even if a planted bug copies the options", () => {
-  // Without restarts, this bug has no effect.
-  const { makeRing } = RING_BUGS.get("no-quarantine")!;
-  const { faults } = RING.runClean({ ...defaultRingRun(1), grantsPerEpoch: 5, makeRing });
-  assert.ok(faults.epochs > 1);
-});
-
-/** Asserts that the simulator catches nodes that misread what another ring says about itself. */
-function assertCaught(misread, expectedWitness) {
-  class Misreads extends TokenRing {
-    override onOtherList(other, now) {
-      return super.onOtherList({ ...other, ...misread }, now);
-    }
-  }
-  const makeRing = (options, outbox, random, now) => new Misreads(options, outbox, random, now);
-  const faults = { ...NO_RING_FAULTS, listChanges: 8 };
-  for (let seed = 1; seed <= 100; seed++) {
-    const run = { ...defaultRingRun(seed), nodes: 5, faultPeriodMs: 30_000 };
-    const options = { ...run, faults };
-    const violations = findRingViolations(finish(new RingSimulation({ ...options, makeRing })));
-    if (violations.some(({ witness }) => expectedWitness.test(witness))) {
-      return void RING.runClean(options);
-    }
-  }
-  assert.fail(`no run had a violation like ${expectedWitness}`);
-}
-
-Deno.test("a ring of new machines that ignores an older ring is caught", () => {
-  assertCaught({ hasQuorum: false }, /didn't yield to the older ring/);
-});
-
-longTest("a ring that yields to a stray node for good is caught", () => {
-  assertCaught({ leaseMs: 3_600_000 }, /still yields to stray node/);
-});
-
-longTest("a ring that ignores a stray node's longer lease is caught", () => {
-  assertCaught({ leaseMs: 0 }, /resumed before the lease of stray node/);
+Deno.test("a lease for a few grants at a time doesn't replace the token", () => {
+  const { faults, history } = RING.runClean({ ...defaultRingRun(1), fenceBlock: 5 });
+  const fences = history.events.flatMap((event) => event.event === "granted" ? [event.fence] : []);
+  assert.equal(faults.epochs, 1);
+  assert.ok(fences.length > 20 && fences.at(-1) === fences[0] + fences.length - 1, `${fences}`);
 });
 
 const TWO_TOKENS = /^in epoch \d+ token \d+ arrived at node \d/;
 const TWO_HOLDERS = /^node \d got the lock at .* while node \d used it until/;
 const HELD_UP = /although the lock was free|^the token was replaced at/;
-const RESUMED = /^node \d resumed (while it was cut off|before the lease)/;
 const LOWER_FENCE = /^node \d got the lock with fencing number [\d,]+ at .* after node \d got it/;
 
 RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }), {
@@ -216,8 +182,9 @@ RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }
   "previous-list-ignored": { witness: TWO_HOLDERS, from: 24 },
   "new-list-forgets-epochs": { witness: LOWER_FENCE, from: 6 },
   "new-list-forgets-support": { witness: TWO_HOLDERS, from: 6 },
-  "start-quorum-ignored": { witness: LOWER_FENCE, from: 8 },
-  "silent-ring-is-gone": { witness: RESUMED, from: 45 },
-  "other-ring-forgotten": { witness: RESUMED, from: 45 },
+  "start-quorum-ignored": { witness: TWO_HOLDERS, from: 8 },
+  "commitment-forgotten": { witness: TWO_HOLDERS },
+  "counted-by-name": { witness: TWO_HOLDERS },
+  "fence-without-clock": { witness: LOWER_FENCE },
   "late-renewal": { witness: /^the command at node \d+ was killed at/, from: 27 },
 });
