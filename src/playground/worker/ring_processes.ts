@@ -1,7 +1,7 @@
 /** Describes the nodes of a token ring, from the state of their protocol objects. */
 
+import { formatInteger } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
-import { GRANTS_PER_EPOCH } from "../../token_ring/protocol/messages.ts";
 import { safeLeaseMs, type TokenRingDetails } from "../../token_ring/protocol/ring_options.ts";
 import type { LockRequestRecord } from "../../token_ring/report/ring_report.ts";
 import type { SimulatedRingNode } from "../../token_ring/simulator/simulated_ring_node.ts";
@@ -36,14 +36,14 @@ export function describeNode(
     facts: details === null ? [] : [
       ["epoch", details.epoch === 0 ? "–" : String(details.epoch)],
       ["ring", details.view.members.map(({ node }) => processName(node)).join(" ") || "–"],
-      ["fencing number", fence === null ? "–" : describeFence(fence)],
+      ["fencing number", fence === null ? "–" : formatInteger(fence)],
     ],
     ...(fence === null
       ? describeNonHolder(node, latestEpoch, leaseMs, nowMs)
       : describeHolder(node, leaseMs, nowMs)),
     queue,
     log: grants.map(({ fence, isViolation }) => ({
-      text: describeFence(fence!),
+      text: `number ${formatInteger(fence!)}`,
       process: self,
       isFlagged: isViolation,
     })),
@@ -56,6 +56,8 @@ export function describeTextbookNode(
   allRequests: readonly LockRequestRecord[],
 ): ProcessState {
   const { grants, queue, fence } = summarizeRequests(self, allRequests);
+  const allGrants = allRequests.filter(({ grantedAt }) => grantedAt !== null)
+    .sort((a, b) => a.grantedAt! - b.grantedAt!);
   return {
     name: processName(self),
     process: self,
@@ -64,10 +66,10 @@ export function describeTextbookNode(
     countdown: null,
     ...describeTextbookActivity(fence !== null, details?.hasToken ?? false, queue.length > 0),
     queue,
-    log: grants.map(({ fence, isViolation }) => ({
-      text: describeGrant(fence!),
+    log: grants.map((grant) => ({
+      text: `grant ${allGrants.indexOf(grant) + 1}`,
       process: self,
-      isFlagged: isViolation,
+      isFlagged: grant.isViolation,
     })),
   };
 }
@@ -101,15 +103,6 @@ function summarizeRequests(
   };
 }
 
-/** The fencing number 2,000,000,003 is "epoch 2, grant 3". */
-function describeFence(fence: number): string {
-  return `epoch ${Math.floor(fence / GRANTS_PER_EPOCH)}, ${describeGrant(fence)}`;
-}
-
-function describeGrant(fence: number): string {
-  return `grant ${fence % GRANTS_PER_EPOCH}`;
-}
-
 /** The lock's user is a separate process, which outlives a pause or a crash of its node. */
 function describeHolder(
   { details, clock, isPaused }: SimulatedRingNode,
@@ -130,7 +123,7 @@ function describeHolder(
 }
 
 function describeNonHolder(
-  { details, clock, isPaused }: SimulatedRingNode,
+  { details, clock, isPaused, takesPart }: SimulatedRingNode,
   latestEpoch: number,
   leaseMs: Millis,
   nowMs: Millis,
@@ -140,8 +133,13 @@ function describeNonHolder(
   const isPromising = leftMs > 0 && !details.hasToken;
   const countdown = isPromising ? { name: "promise", leftMs, totalMs: leaseMs } : null;
   const badge = chooseBadge(details, latestEpoch);
-  if (!isPaused) return { badge, countdown, note: describeWait(details, isPromising) };
-  return { badge, countdown, note: details.hasToken ? "can't pass the token on" : null };
+  if (isPaused) {
+    return { badge, countdown, note: details.hasToken ? "can't pass the token on" : null };
+  }
+  const note = takesPart
+    ? describeWait(details, isPromising)
+    : "waiting for all nodes, to start the ring";
+  return { badge, countdown, note };
 }
 
 function chooseBadge(

@@ -43,8 +43,8 @@ import { commonKnobValues, type SceneRun, singleRunCampaign, toVerdicts } from "
 /** With three nodes, the lock is in use about half of the time. */
 const WORKLOAD = { "--interval": { minMs: 0, maxMs: 5000 }, "--hold-max": 1200 };
 
-/** An idle token moves on after two real seconds. */
-const IDLE_HOLD_MS: Millis = 300;
+/** An idle token moves on after one real second. The lesson's first stop depends on this. */
+const IDLE_HOLD_MS: Millis = 150;
 
 /**
  * The token circulates until the simulation ends. Steps stop this long after the healing, or when

@@ -1,7 +1,7 @@
 /** Labels the messages of a token ring. Until the first fault, only the token is shown. */
 
 import type { Millis } from "../../base/process.ts";
-import { isPreVote, type RingMessage, type Token } from "../../token_ring/protocol/messages.ts";
+import type { RingMessage, Token } from "../../token_ring/protocol/messages.ts";
 import type { SentRingMessage } from "../../token_ring/simulator/ring_simulation.ts";
 import { hasHadFault } from "../model/faults.ts";
 import type { Transmission } from "../model/run_state.ts";
@@ -21,12 +21,14 @@ const MESSAGE_DESCRIPTIONS: Readonly<Record<RingMessage["type"], string>> = {
   leave: "leave message",
   renew: "heartbeat",
   support: "reply to a heartbeat",
-  propose: "probe or pre-vote request",
+  prevote: "probe or pre-vote request",
+  prevoteReply: "reply to a probe or pre-vote request",
+  propose: "vote request",
   promise: "vote",
-  refuse: "reply to a probe, or refusal",
-  dead: "notice of dead machines",
+  refuse: "refusal",
   query: "machine list query",
   report: "machine list report",
+  started: "announcement of the ring's start",
 };
 
 export class RingTransmissions {
@@ -79,7 +81,7 @@ export class RingTransmissions {
       this.#promises.add(promise);
       return this.#labelLease(sent, "promise", "promise");
     }
-    if (message.type === "propose" && !isPreVote(message)) {
+    if (message.type === "propose") {
       return { ...neutralLabel("vote request", "vote?"), arrowLabel: "vote?", sendRule: "propose" };
     }
     if (message.type === "promise") {

@@ -29,7 +29,7 @@ const CITATION = new RegExp(
     /(?:ack )?\b[nt]=\d/,
     /\[\d,\d,\d\]/,
     /#\d/,
-    /(?:position|view|epoch) \d(?:, grant \d)?/,
+    /(?:position|view|epoch) \d/,
     /\b1\d\d0\b/,
     /timeout|suspect|state transfer|duplicate|promise(?=d)|resend\?|known|no quorum/,
   ].map(({ source }) => source).join("|"),
@@ -198,6 +198,23 @@ Deno.test("the ring's lesson draws promises before the grant, and none to the cr
   );
   assert.ok(promises.some(({ arrivesAtMs }) => arrivesAtMs === grantAt));
   assert.deepEqual(promises.filter(({ sentAtMs }) => sentAtMs >= outages[0].fromMs), []);
+});
+
+Deno.test("the ring's lesson stops where its texts say who has the token or the lock", () => {
+  const holders = listScreens("ring").map(({ snapshot: { processes } }) =>
+    processes.flatMap(({ name, badge }) => badge === null ? [] : `${name} ${badge}`).join()
+  );
+  assert.deepEqual(
+    holders,
+    ["p0 token", "p0 token", "p2 lock", "p2 lock", "p2 lock", "p0 token", "p0 lock"],
+  );
+});
+
+Deno.test("the ring's lesson ends with a fencing number that is visibly higher", () => {
+  const { processes } = listScreens("ring").at(-1)!.snapshot;
+  const [later, , earlier] = processes.map(({ log }) => log.map(({ text }) => text).join());
+  assert.match(`${earlier} ${later}`, /^number \d{3},\d{3} number \d{3},\d{3}$/);
+  assert.ok(earlier < later);
 });
 
 Deno.test("the sequencer's lesson cites its own cost and that of Lamport's order", () => {

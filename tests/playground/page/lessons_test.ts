@@ -36,6 +36,10 @@ const seesLine = (pattern: RegExp) => seesIn("#code [aria-current]", pattern);
 const seesNoStatus = seesTexts(".narration", "");
 const seesNoLease: Move = async (visitor) =>
   assert.doesNotMatch(await visitor.text("main"), /\blease|epoch|promise|fencing/);
+const seesHigherFence = (later: number, earlier: number): Move => async (visitor) => {
+  const fences = (await visitor.logs()).map((log) => Number(log.replace(/\D/g, "")));
+  assert.ok(0 < fences[earlier] && fences[earlier] < fences[later], fences.join());
+};
 const seesTree = (kind: string, edges: string): Move => async ({ page }) => {
   const paths = await page.locator(`.tree .${kind}`).all();
   const labels = await Promise.all(paths.map((path) => path.getAttribute("aria-label")));
@@ -151,7 +155,7 @@ const CLAIMS: Record<string, Move[][]> = {
     [],
   ],
   ring: [
-    [seesTexts(".flights .chip", "token"), seesNoLease],
+    [seesTexts(".machine em", "token", "", ""), seesNoLease],
     [seesTexts(".machine em", "token", "", ""), seesNoLease],
     [seesTexts(".machine em", "", "", "lock"), seesNoLease],
     [
@@ -160,7 +164,7 @@ const CLAIMS: Record<string, Move[][]> = {
     ],
     [sees(0, /promise: 0\.\d+ s/), sees(2, /still using the lock/)],
     [seesTexts(".machine em", "token", "", "crashed"), seesTexts(".label-arrow", "vote?", "vote")],
-    [sees(0, /epoch: 2.*using the lock/s), seesLogs("epoch 2, grant 1", "", "epoch 1, grant 1")],
+    [sees(0, /epoch: 2.*using the lock/s), seesHigherFence(0, 2)],
   ],
   rumor: [
     [seesTree("push", ""), seesNoStatus],

@@ -45,7 +45,7 @@ Deno.test("a checker's witness names the nodes as the map does", () => {
   assert.match(witness!, /^p1 got the lock .* while p0 used it/);
 });
 
-Deno.test("a paused holder's lease runs out, and the next grant has a higher epoch", () => {
+Deno.test("a paused holder's lease runs out, and the next grant has a higher number", () => {
   const replay = play(PAUSED_HOLDER);
   const [holder, waiter] = replay.snapshot(2550).processes;
   assert.deepEqual([holder!.status, holder!.badge], ["paused", "lock"]);
@@ -56,8 +56,19 @@ Deno.test("a paused holder's lease runs out, and the next grant has a higher epo
   );
   const [former, next] = replay.snapshot(6000).processes;
   assert.deepEqual([former!.badge, next!.badge], ["old token", "lock"]);
-  assert.equal(former!.log[0]!.text, "epoch 1, grant 1");
-  assert.match(next!.log[0]!.text, /^epoch [2-9], grant 1$/);
+  const [first, second] = [former, next].map(({ log }) => Number(log[0].text.replace(/\D/g, "")));
+  assert.ok(0 < first && first < second);
+});
+
+Deno.test("without faults, the logs count the grants of all nodes", () => {
+  const { processes } = play("send=2@1s,0@2s").snapshot(9000);
+  const logs = processes.map(({ log }) => log.map(({ text }) => text));
+  assert.deepEqual(logs, [["grant 2"], [], ["grant 1"]]);
+});
+
+Deno.test("a ring doesn't start while a node is down, and its nodes say so", () => {
+  const { processes } = play("crash=2@1ms").snapshot(5000);
+  for (const { note } of processes.slice(0, 2)) assert.match(note!, /^waiting for all nodes/);
 });
 
 Deno.test("with no-lease, two nodes show the lock, and the second grant is flagged", () => {

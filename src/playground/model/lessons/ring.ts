@@ -56,9 +56,8 @@ export const RING_LESSON: Lesson = {
     },
   ],
   conclusion: {
-    text: "p0 has the lock. Each grant has a fencing number, made of its epoch and a count. " +
-      '"Epoch 2, grant 1" is higher than p2\'s "epoch 1, grant 1", so a printer can refuse ' +
-      "a late page from p2.",
+    text: "p0 has the lock. Each grant has a fencing number, and a new token continues above all " +
+      "earlier ones. p0's number is higher than p2's, so a printer can refuse a late page from p2.",
     panels: ["map", "logs"],
   },
 };

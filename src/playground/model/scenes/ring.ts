@@ -9,14 +9,14 @@ export const RING_SCENE: Scene = {
   sendLabel: "Request the lock",
   queueTitle: "Waiting requests",
   logTitle: "Grants of the lock",
-  logLegend: "After a fault, a grant is shown by its fencing number: the token's epoch and " +
-    "a count. ✗ marks a grant while the lock was in use, or out of order.",
+  logLegend: "After a fault, a grant is shown by its fencing number, which must be higher than " +
+    "all earlier ones. ✗ marks a grant while the lock was in use, or out of order.",
   flagLegend: "unsafe",
   diagramLegend: { input: "request", output: "grant" },
   diagramPxPerMs: 0.2,
   hasCoordinator: false,
   faultPeriodMs: 18_000,
-  startMs: 500,
+  startMs: 700,
   playbackRate: 0.15,
   bugs: [
     { name: "no-lease" },
