@@ -221,7 +221,7 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
   assert.deepEqual(await overlapping(page, "#ring"), []);
 
   // Fencing numbers are explained, and so are zeros, which a logarithmic scale can't show.
-  assert.match(await ring.innerText(), /\d,000,000,\d{3} is grant \d+ of epoch \d/);
+  assert.match(await ring.innerText(), /must have a higher fencing number.*starts from the time/);
   assert.match(
     await ring.innerText(),
     /\d of \d+ took less than 0\.01 ms, and are drawn at ≤ 0\.01/,

@@ -24,16 +24,13 @@ const MARGIN = { left: 100, right: 14 } as const;
 const MAX_EPOCH_MARKS = 16;
 const EPOCH_LABEL_SPACING_PX = 14;
 
-/** The distance between the fencing numbers of consecutive epochs. */
-const FENCES_PER_EPOCH = 1_000_000_000;
-
 /** A granted request. */
 interface Grant extends LockRequestRecord {
   readonly grantedAt: number;
   readonly fence: number;
   /**
-   * The rank among all fencing numbers, from 0. The numbers of consecutive epochs are a billion
-   * apart, so the chart shows only their order.
+   * The rank among all fencing numbers, from 0. The numbers jump with a new token, so the chart shows
+   * only their order.
    */
   readonly rank: number;
 }
@@ -69,31 +66,18 @@ export function fencesChart(ring: RingReport): Chart {
       h(
         "p",
         { class: "legend muted" },
-        explainFences(fences, grants.some(({ isViolation }) => isViolation)),
+        explainFences(grants.some(({ isViolation }) => isViolation)),
       ),
     ),
     table: () => grantTable(grants, ring.nodes),
   });
 }
 
-/**
- * Explains how fencing numbers are composed, with an example. A planted bug may produce other
- * numbers.
- */
-function explainFences(fences: readonly number[], hasViolation: boolean): string {
-  const exampleFence = fences.findLast((fence) => fence > FENCES_PER_EPOCH);
-  const example = exampleFence === undefined
-    ? "; this run uses different numbers"
-    : `: ${formatCount(exampleFence)} is grant ${
-      formatCount(exampleFence % FENCES_PER_EPOCH)
-    } of epoch ${Math.floor(exampleFence / FENCES_PER_EPOCH)}`;
-  return `A fencing number is the epoch times ${
-    formatCount(FENCES_PER_EPOCH)
-  }, plus the number of the ` +
-    `grant in that epoch${example}. Each grant must have a higher number than all earlier ones. ` +
-    `The axis spaces the numbers evenly.${
-      hasViolation ? " In a red ring: should not have been granted." : ""
-    }`;
+function explainFences(hasViolation: boolean): string {
+  return "Each grant must have a higher fencing number than all earlier ones. A correct ring " +
+    "starts from the time in microseconds, and each grant takes the next number. A new token " +
+    "skips the rest of a reserved block of numbers. The axis spaces the numbers evenly." +
+    (hasViolation ? " In a red ring: should not have been granted." : "");
 }
 
 /** Returns the grants in time order, and the distinct fencing numbers in ascending order. */
