@@ -8,7 +8,6 @@ import { parseTopology } from "../../src/cli/topology_file.ts";
 import { latencyLowerBound } from "../../src/multicast/report/latency_report.ts";
 import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
 import type { Topology } from "../../src/net/emulation/topology.ts";
-import { GRANTS_PER_EPOCH } from "../../src/token_ring/protocol/messages.ts";
 import { ioTest } from "../permissions.ts";
 import { numbersBeside, readPage } from "./page.ts";
 import { FENCE } from "./transcript.ts";
@@ -61,13 +60,13 @@ ioTest("docs/chat.md lists what can be typed into a chat", async () => {
 });
 
 ioTest(
-  "the fencing numbers in a page's transcripts count the grants of the first epoch",
+  "the fencing numbers in a page's transcripts grow by one with each grant",
   async () => {
     let checked = 0;
     for (const [path, sections] of await readPages()) {
       const shown = sections.flatMap(({ steps }) => steps)
         .flatMap((step) => step.type === "transcript" ? step.text.match(FENCE) ?? [] : []);
-      assert.deepEqual(shown.map(Number), shown.map((_, i) => GRANTS_PER_EPOCH + i + 1), path);
+      assert.deepEqual(shown.map(Number), shown.map((_, i) => Number(shown[0]) + i), path);
       checked += shown.length;
     }
     assert.ok(checked > 0);

@@ -22,8 +22,8 @@ const QUESTION = new RegExp(
   ].join("|") + ") ?(.*)$",
 );
 
-/** The fencing number of one of an epoch's first grants. */
-export const FENCE = /\b[1-9]\d*0{8}[1-9]\b/g;
+/** A fencing number, which starts from the time in microseconds. */
+export const FENCE = /\b[1-9]\d{15}\b/g;
 
 /** What may differ between a transcript and a run. Every other number must be the same. */
 const VARYING: Varying = [
