@@ -91,11 +91,18 @@ const checkFormat1 = record({
     previousLeaseMs: optional(leaseMs),
     /** Other rings that the node was waiting for. */
     rivals: optional(array(
-      record({ list: lines, leaseMs: number(0, Number.MAX_SAFE_INTEGER), hasQuorum: optional(boolean) }),
+      record({
+        list: lines,
+        leaseMs: number(0, Number.MAX_SAFE_INTEGER),
+        hasQuorum: optional(boolean),
+      }),
       MAX_PREVIOUS_LISTS,
     )),
     floor: epoch,
+    /** Whether the node has voted, supported a token or sent a report under `current`. */
     isUsed: boolean,
+    /** Present if the node has sent a report, and hasn't seen a token since. */
+    reportedIn: optional(oneOf(["current", "other"])),
     earlier,
     bound: line,
   })),
@@ -127,7 +134,9 @@ function migrateFormat1(
   const rivals = lists?.rivals?.filter(({ hasQuorum = true }) => hasQuorum) ?? [];
   const previous = [...lists?.previous ?? [], ...rivals.map(({ list }) => list)];
   const fenceLimit = (Math.max(epoch, floor) + 1) * FENCES_PER_EPOCH;
-  const isInRing = epoch > 0 && isUsed && previous.length === 0;
+  // A node that joined a running ring may never have voted.
+  const hasTakenPart = epoch > 0 || (lists?.isUsed === true && lists.reportedIn === undefined);
+  const isInRing = hasTakenPart && isUsed && previous.length === 0;
   const longestLeaseMs = Math.max(previousLeaseMs, ...rivals.map((rival) => rival.leaseMs));
   return {
     format: VOTE_FILE_FORMAT,
@@ -150,7 +159,7 @@ function migrateFormat1(
       previous: isUsed && !isInRing ? [...previous, lines] : previous,
       longestLeaseMs: Math.min(MAX_LEASE_MS, longestLeaseMs),
       floor,
-      hasTakenPart: epoch > 0,
+      hasTakenPart,
       ownLine: (isInRing && lines.find((line) => lineName(line) === node)) || "",
     },
   };
