@@ -47,11 +47,9 @@ export const command: Command<ParsedTokenringOptions> = {
   ],
   parser,
   examples: {
-    "tokenring ada":
-      "as ada of machines.txt or peers.json; type 'start', then 'lock'",
+    "tokenring ada": "as ada of machines.txt or peers.json; type 'start', then 'lock'",
     "tokenring ada status": "ask the running node, from another terminal",
-    "tokenring ada lock --timeout 10s -- make deploy":
-      "only one of the machines deploys at a time",
+    "tokenring ada lock --timeout 10s -- make deploy": "only one of the machines deploys at a time",
     "tokenring ada unlock": "make the running node release the lock",
     "tokenring ada --machines m.txt --start --json":
       "a node for a program, or to run in the background",

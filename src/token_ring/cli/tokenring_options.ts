@@ -22,7 +22,12 @@ import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { DEFAULT_LEASE_MS, LOOPBACK_LEASE_MS, MAX_LEASE_MS, MIN_LEASE_MS } from "../protocol/messages.ts";
+import {
+  DEFAULT_LEASE_MS,
+  LOOPBACK_LEASE_MS,
+  MAX_LEASE_MS,
+  MIN_LEASE_MS,
+} from "../protocol/messages.ts";
 import { START_QUORUMS } from "../wire/ring_control_messages.ts";
 import { ACTIONS, type RawArguments, type TokenringArguments } from "./tokenring_arguments.ts";
 
@@ -97,7 +102,9 @@ export const parser = merge(
       duration({ minMs: MIN_LEASE_MS, maxMs: MAX_LEASE_MS }),
       "How long a lease lasts unless it is extended. A longer one tolerates longer pauses, " +
         "but makes the others wait longer after the holder crashes " +
-        `(default: ${formatDuration(DEFAULT_LEASE_MS)}, or ${formatDuration(LOOPBACK_LEASE_MS)} if ` +
+        `(default: ${formatDuration(DEFAULT_LEASE_MS)}, or ${
+          formatDuration(LOOPBACK_LEASE_MS)
+        } if ` +
         "all addresses are loopback; with an ACTION, the node's)",
     ),
     state: maybe(

@@ -209,8 +209,9 @@ export class TokenringSession implements LockListener, CommandHandler {
       : SUCCESS_MESSAGES[command];
   }
 
-  /** Answers a `start` that has nothing to do, with what this node knows about the token. */
+  /** Answers a repeated `start` with what this node knows about the token. */
   #describeStartedRing(): string {
+    if (this.#node.expectsStart) return "the ring starts once enough machines are running";
     const { epoch, hasQuorum } = this.#node.status;
     if (hasQuorum === false) {
       return "the ring has already been started, but this node has no quorum";

@@ -14,7 +14,14 @@ import { isValidLease, LeaseAdoption } from "../protocol/lease_adoption.ts";
 import type { LingerOptions } from "./lingering_node.ts";
 import { NoReplyError, RingClient } from "./ring_client.ts";
 import type { LockHandle, LockProvider } from "./ring_lock.ts";
-import { computeRingId, defaultLeaseMs, identifyRing, isAddressInUse, localNodeAddress, toMachineLines } from "./ring_machines.ts";
+import {
+  computeRingId,
+  defaultLeaseMs,
+  identifyRing,
+  isAddressInUse,
+  localNodeAddress,
+  toMachineLines,
+} from "./ring_machines.ts";
 import { readLastVoteFile } from "./ring_vote_file.ts";
 
 /**

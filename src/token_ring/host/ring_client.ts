@@ -83,9 +83,7 @@ export class RingClient implements LockProvider {
   async tryStatus(onOverdue?: (reason: string) => void): Promise<RingNodeStatus | null> {
     let reply = await this.#requestStatus(onOverdue);
     const { machines, adoptsLease } = this.#nodeAddress;
-    const leaseMs = reply?.type === "error"
-      ? reply.leaseMs
-      : undefined;
+    const leaseMs = reply?.type === "error" ? reply.leaseMs : undefined;
     if (adoptsLease && machines !== undefined && leaseMs !== undefined) {
       const { group } = await identifyRing(machines, leaseMs);
       this.#nodeAddress = { ...this.#nodeAddress, group, leaseMs };

@@ -12,7 +12,7 @@ import { findOverruledMembers } from "../protocol/ring_view.ts";
 import { lineAddress, lineName, type Lines } from "../protocol/state_file.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
-import { MAX_REASON_LENGTH } from "../wire/ring_control_messages.ts";
+import { MAX_REASON_LENGTH, type StartQuorum } from "../wire/ring_control_messages.ts";
 import { PeerActivity } from "./peer_activity.ts";
 import { nodeNames } from "./ring_machines.ts";
 
@@ -33,6 +33,9 @@ const MAX_NAMES_IN_MESSAGE = 5;
 interface DiagnosisOptions extends RingConfig {
   readonly self: ProcessId;
   readonly clientArgs?: readonly string[];
+  readonly isTemporary?: boolean;
+  /** Returns the node's start quorum, which a client may change. */
+  readonly startQuorum: () => StartQuorum;
 }
 
 export class RingDiagnosis {
@@ -124,30 +127,52 @@ export class RingDiagnosis {
   }
 
   #describeMissing(missing: readonly ProcessId[]): string {
-    const { machines } = this.#options;
+    const { machines, startQuorum } = this.#options;
+    const { isChangingList } = this.#ring;
     const presentCount = machines.length - missing.length;
-    const wait = `waiting for ${formatNames(nodeNames(machines, missing))} ` +
-      `(${presentCount} of ${machines.length} are here). To start without them, remove them from ` +
-      "the machines file and restart the nodes";
-    if (this.#ring.isChangingList) {
-      return `a changed machines file or a new state file needs all machines: ${wait}`;
-    }
-    const alternative = presentCount < majoritySize(machines.length)
-      ? ""
-      : `. Or, if they aren't in another ring, run: ${this.#startCommand("--start-quorum", "majority")}`;
-    return `the ring's first token needs all machines: ${wait}${alternative}`;
+    const neededCount = majoritySize(machines.length) - presentCount;
+    const names = formatNames(nodeNames(machines, missing));
+    const subject = isChangingList
+      ? "a changed machines file or a new state file"
+      : "the ring's first token";
+    const need = startQuorum() === "all"
+      ? `all machines: waiting for ${names}`
+      : `a majority: waiting for ${
+        neededCount < missing.length ? `${neededCount} of ` : ""
+      }${names}`;
+    const count = `${presentCount} of ${machines.length} ${presentCount === 1 ? "is" : "are"} here`;
+    const [them, theyAre] = missing.length === 1 ? [names, `${names} is`] : ["them", "they are"];
+    const text = `${subject} needs ${need} (${count}). To start without ${them}, shorten the ` +
+      "machines file and restart the nodes";
+    if (isChangingList || neededCount > 0) return text;
+    return `${text}. Or, if ${theyAre} in no other ring, ` +
+      this.#describeStart("--start-quorum", "majority");
   }
 
   #describeRemaining(remaining: Lines): string {
     const machines = remaining.map((line) => `${lineName(line)} at ${lineAddress(line)}`);
-    const names = [...new Set(remaining.map(lineName))].join(",");
-    return `${formatNames(machines)} could still grant the lock with an earlier machines file. ` +
-      "If they have stopped for good, and aren't just unreachable, run: " +
-      this.#startCommand("--dead", names);
+    const text = `${
+      formatNames(machines)
+    } could still grant the lock with an earlier machines file`;
+    // After a start without a minority, some may still be listed, and so can't be declared dead.
+    const { removedLines } = this.#ring;
+    const names = [
+      ...new Set(remaining.filter((line) => removedLines.includes(line)).map(lineName)),
+    ];
+    if (names.length === 0) return `${text}. Restart those nodes with the new file`;
+    const condition = names.length === 1
+      ? "has stopped for good, and isn't"
+      : "have stopped for good, and aren't";
+    return `${text}. If ${formatNames(names)} ${condition} just unreachable, ` +
+      this.#describeStart("--dead", names.join(","));
   }
 
-  #startCommand(...args: string[]): string {
-    return `mpcomm tokenring ${commandLine(["start", ...this.#options.clientArgs ?? [], ...args])}`;
+  /** Says how to start the ring with an option. A temporary node may be gone when that is read. */
+  #describeStart(...option: string[]): string {
+    const { isTemporary, clientArgs = [] } = this.#options;
+    return isTemporary
+      ? `run the lock command again with ${commandLine(option)}`
+      : `run: mpcomm tokenring ${commandLine(["start", ...clientArgs, ...option])}`;
   }
 
   /** Returns a warning about names in `--dead` that have no effect, or null. */
@@ -176,7 +201,9 @@ export class RingDiagnosis {
     const wait = this.waitDescription;
     const reason = this.#ring.listWait?.reason ?? "machines";
     if (reason !== "machines" || this.#ring.status.hasQuorum) return wait;
-    const cause = this.activity.describeMismatch(performance.now()) ?? this.#udpMonitor.warning;
+    const silence = this.#udpMonitor.warning;
+    const cause = this.activity.describeMismatch(performance.now()) ??
+      (silence && explainSilence(silence));
     const text = wait !== undefined && cause !== undefined ? `${cause}; ${wait}` : wait ?? cause;
     return text?.slice(0, MAX_REASON_LENGTH);
   }
@@ -192,6 +219,11 @@ export class RingDiagnosis {
     wait.isReported = true;
     return wait.text;
   }
+}
+
+/** Adds a cause to a warning about a silent machine: a node may ignore another version's datagrams. */
+export function explainSilence(warning: string): string {
+  return `${warning}. Also check that all nodes run the same version of mpcomm`;
 }
 
 /** Lists the first few names, and counts the rest. */

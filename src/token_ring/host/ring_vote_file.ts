@@ -202,7 +202,10 @@ function fileOwner(path: string): number | null {
   }
 }
 
-async function readVoteFile(path: string, reader: VoteFileReader): Promise<VoteFileContents | null> {
+async function readVoteFile(
+  path: string,
+  reader: VoteFileReader,
+): Promise<VoteFileContents | null> {
   let bytes: Uint8Array | null;
   try {
     bytes = await readBoundedFile(path, MAX_FILE_BYTES);

@@ -20,7 +20,7 @@ import type { RingNodeStatus, RingReply, StartQuorum } from "../wire/ring_contro
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { LockRequests } from "./lock_requests.ts";
-import { type BlockReason, RingDiagnosis } from "./ring_diagnosis.ts";
+import { type BlockReason, explainSilence, RingDiagnosis } from "./ring_diagnosis.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {
@@ -272,9 +272,13 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#udpMonitor = new UdpMonitor(socket, {
       self: machines[self]!.address,
       listAwaited: () => peers.filter((_, node) => this.#ring.isAwaited(node)),
-      onWarning: (reason) => this.#reportObstacle(reason),
+      onWarning: (reason) => this.#reportObstacle(explainSilence(reason)),
     });
-    this.#diagnosis = new RingDiagnosis(options, this.#ring, this.#udpMonitor);
+    this.#diagnosis = new RingDiagnosis(
+      { ...options, startQuorum: () => this.#startQuorum },
+      this.#ring,
+      this.#udpMonitor,
+    );
   }
 
   get address(): Address {
