@@ -2,9 +2,10 @@
 # Three machines have the same job in their crontab, but only one of them runs it at a time. On each,
 # a node of the ring runs as a service, and the crontab has a line that asks the node for the lock:
 #
-#   0 3 * * *  /usr/local/bin/mpcomm tokenring --machines /etc/mpcomm/machines.txt --name ada --start-quorum all lock --try -- backup
+#   0 3 * * *  /usr/local/bin/mpcomm tokenring --machines /etc/mpcomm/machines.txt --name ada lock --try -- backup
 #
-# The line takes the lease from its node. A long one lets the job survive a pause or a short outage.
+# The line takes the lease from its node. These nodes share a machine, so they ask for the 10 s that
+# separate machines have by default, which let the job survive a pause or a short outage.
 #
 # Look at the exit codes, and at what cron would mail, which is everything that a line prints. "One
 # at a time" doesn't mean "once a night": if the job ends before another machine's clock reaches
@@ -30,7 +31,7 @@ for name in ada ben cem; do
 done >"$dir/machines"
 for name in ada ben cem; do
   mpcomm tokenring --machines "$dir/machines" --name $name --pace 50ms --lease 10s \
-    --start --start-quorum all --json --quiet </dev/null >"$dir/$name.out" 2>&1 &
+    --start --json --quiet </dev/null >"$dir/$name.out" 2>&1 &
   nodes="$nodes $!"
 done
 

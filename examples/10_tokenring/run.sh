@@ -19,7 +19,7 @@ until_says() {
 # Its name, and where its commands come from.
 start_node() {
   mpcomm tokenring --machines "$dir/machines" --name "$1" --pace 50ms --json --quiet \
-    --start --start-quorum all <"$2" >"$dir/$1.out" 2>&1 &
+    --start <"$2" >"$dir/$1.out" 2>&1 &
   nodes="$nodes $!"
 }
 

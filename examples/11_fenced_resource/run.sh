@@ -23,7 +23,7 @@ for name in ada ben cem; do
 done >"$dir/machines"
 for name in ada ben cem; do
   mpcomm tokenring --machines "$dir/machines" --name $name --pace 50ms --json --quiet \
-    --start --start-quorum all </dev/null >"$dir/$name.out" 2>&1 &
+    --start </dev/null >"$dir/$name.out" 2>&1 &
   nodes="$nodes $!"
   [ $name = ada ] && ada=$!
 done

@@ -230,7 +230,7 @@ write_files:
       Environment=MPCOMM_MACHINES=/etc/mpcomm/machines.txt MPCOMM_LEASE=10s MPCOMM_OPTIONS=
       EnvironmentFile=-/etc/mpcomm/tokenring.env
       # Quiet: otherwise each round of the token is a line in the journal.
-      ExecStart=/usr/local/bin/mpcomm tokenring --machines ${MPCOMM_MACHINES} --name %i --lease ${MPCOMM_LEASE} --start --start-quorum all --quiet $MPCOMM_OPTIONS
+      ExecStart=/usr/local/bin/mpcomm tokenring --machines ${MPCOMM_MACHINES} --name %i --lease ${MPCOMM_LEASE} --start --quiet $MPCOMM_OPTIONS
 
       User=mpcomm
       # Only processes with this secret can take part. The value none opens the group.

@@ -140,7 +140,7 @@ function listSteps({ manager, compare, peers }: Inventory): Record<string, Step[
     ],
     "Token ring": peers.map((host) => ({
       host,
-      args: ["tokenring", host.name, "--start", "--start-quorum", "all"],
+      args: ["tokenring", host.name, "--start"],
       input: ["lock", "unlock"],
     })),
     Gossip: peers.map((host, i) => {
