@@ -60,18 +60,25 @@ export function startUnread(args: readonly string[], isRead: Promise<void>): Pro
   return new Program(`mpcomm ${args.join(" ")}`, spawnHere(args, {}, "piped", isRead));
 }
 
+/** Like {@linkcode startHere}, but stdin and stdout claim to be terminals. */
+export function startInteractive(args: readonly string[]): Program {
+  return new Program(`mpcomm ${args.join(" ")}`, spawnHere(args, {}, "terminal"));
+}
+
 /**
  * An in-process replacement for `HERE.spawn`, which keeps a lab's processes in this process.
  *
- * @param output "merged" interleaves stdout and stderr in order, as stdout.
+ * @param output "merged" interleaves stdout and stderr in order, as stdout. "terminal" is like
+ * "piped", but stdin and stdout claim to be terminals.
  */
 export function spawnHere(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
-  output: OutputMode | "merged" = "piped",
+  output: OutputMode | "merged" | "terminal" = "piped",
   isRead?: Promise<void>,
 ): Deno.ChildProcess {
   const [stdin, stdout, stderr] = [new Pipe(), new Pipe(isRead), new Pipe(isRead)];
+  if (output === "terminal") stdin.isTerminal = stdout.isTerminal = () => true;
   const outer = current.getStore()?.streams ?? Deno;
   const own = new Surroundings(env, {
     stdin,

@@ -81,7 +81,7 @@ for (const group of ["open", "closed"]) {
   linuxTest(`a ring node names its suspended predecessor, if the group is ${group}`, async () => {
     using folder = new TemporaryFolder();
     const { start } = withMachines(`${folder}`);
-    const args = ["tokenring", "a", "--start-quorum", "all"];
+    const args = ["tokenring", "a"];
     if (group === "open") args.push("--secret-file", "none");
     await using first = start(...args);
     await first.complaint(/needs all machines/);

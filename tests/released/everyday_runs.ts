@@ -273,7 +273,8 @@ async function tokenRing(stage: Stage): Promise<void> {
     `tokenring --machines %/machines.txt --name ${name} --state %/${name}.json --lease 5s`;
   const a = stage.start(`${line("a")} --start`);
   const stranger = stage.start(line("b").replace("%/b.json --lease 5s", "%/stranger.json"));
-  await a.event("warning"); // A node with another lease belongs to another ring.
+  // A node with another lease belongs to another ring.
+  await a.event("warning", ({ reason }) => /another ring/.test(`${reason}`));
   await stranger.stop();
   const b = stage.start(line("b"));
   await b.event("view", ({ members }) => (members as string[]).length === 2);

@@ -1,4 +1,7 @@
-/** Upgrades a token ring while commands compete for its lock at every node. */
+/**
+ * Upgrades a token ring while commands compete for its lock at every node. The two versions don't
+ * share a ring, so only the nodes of the version that has a majority get the lock.
+ */
 
 import assert from "node:assert/strict";
 import {
@@ -9,7 +12,7 @@ import {
   startSection,
   VIOLATED,
 } from "../token_ring/cli/ring_storm.ts";
-import { inRing, Ring } from "../token_ring/cli/rings.ts";
+import { Ring } from "../token_ring/cli/rings.ts";
 import { poll } from "../waiter.ts";
 import { rollingUpgrade, Service, startAll, type Upgrade } from "./rolling_upgrade.ts";
 
@@ -22,16 +25,17 @@ const SECTION_SECONDS = 0.2;
 const SECTIONS_PER_STEP = 2;
 
 export async function upgradeRing(upgrade: Upgrade): Promise<void> {
-  // The lease and the options are those of the systemd unit.
+  // The lease and the options are those of the last release's systemd unit.
   await using ring = Ring.withLease("10s", ...NAMES);
   const services = NAMES.map((name) =>
     new Service(name, async () => {
       const process = ring.startProcess(name, "--start", "--start-quorum", "all");
-      await inRing(process, NAMES);
+      await process.event("listening");
       return process;
     })
   );
   await startAll(services);
+  await ring.meet(services.map(({ process }) => process));
 
   const successes = NAMES.map(() => 0);
   let isOver = false;
@@ -43,12 +47,20 @@ export async function upgradeRing(upgrade: Upgrade): Promise<void> {
   }));
   workers.catch(() => {}); // The next wait for progress reports the failure.
 
-  async function makeProgress(): Promise<string> {
-    const goals = successes.map((count) => count + SECTIONS_PER_STEP);
+  let upgradedCount = 0;
+  async function makeProgress(isLastStep: boolean): Promise<string> {
+    const upgraded = services.slice(0, upgradedCount++);
+    if (!isLastStep) {
+      for (const { process } of upgraded) await process.complaint(/runs another version of mpcomm/);
+    }
+    const isNewMajority = 2 * upgraded.length > services.length;
+    const goals = successes.map((count, i) =>
+      upgraded.includes(services[i]) === isNewMajority ? count + SECTIONS_PER_STEP : 0
+    );
     const isReached = () => isOver || successes.every((count, i) => count >= goals[i]);
     const describe = () => `progress to ${goals} commands, only to ${successes}`;
     await Promise.race([workers, poll(describe, isReached, 50)]);
-    return `${fencesOf(ring).length} commands ran under the lock`;
+    return `${successes.join(", ")} commands ran under the lock`;
   }
 
   await rollingUpgrade(upgrade, services, makeProgress);

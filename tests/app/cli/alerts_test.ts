@@ -99,7 +99,7 @@ test("a ring that nobody has started is blocked, but misses no node", async () =
 
 test("a node that waits for the start quorum is cut off only without a majority", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
-  const options = ["--start", "--start-quorum", "all"];
+  const options = ["--start"];
   const a = new Timeline(ring.start("a", ...options, ...METRICS));
   const waiting = { ...blocked("start_quorum"), quorum: 0 };
   await a.reaches({ ...waiting, reachable: 1 }, ["RingBlocked", "RingNodeMissed", "CutOff"]);
@@ -149,9 +149,9 @@ test("a machine with another lease is missed, and the status says why", async ()
   const a = new Timeline(ring.start("a", "--start", ...METRICS));
   const b = ring.run(ring.wordsWithoutLease("b"));
   await untilStatus(ring, "a", /no quorum.*; b is in another ring: its --lease is 1\.5s, not 5s/);
-  await a.reaches({ quorum: 0, reachable: 1 }, ["CutOff", "RingNodeMissed"]);
+  await a.reaches({ quorum: 0, reachable: 1 }, ["CutOff", "RingBlocked", "RingNodeMissed"]);
   await b.stop();
-  await untilStatus(ring, "a", /not in the ring yet; no quorum/);
+  await untilStatus(ring, "a", /no quorum[^;]*; [^;]*; the ring's first token/);
   ring.start("b");
   await a.reaches(working(2), []);
   await a.assertAlerts();
@@ -171,7 +171,7 @@ test("a node is blocked until a change of the machines file is finished", async 
     "RingBlocked",
     "RingNodeMissed",
   ]);
-  await untilStatus(ring, "a", /waiting for b to run with the new file/);
+  await untilStatus(ring, "a", /a changed machines file .* waiting for b /);
   await oldNodes[1].stop();
   ring.start("b");
   await a.reaches(working(3), []);
@@ -180,7 +180,7 @@ test("a node is blocked until a change of the machines file is finished", async 
 
 test("a ring of one raises no alert", async () => {
   await using ring = Ring.of("a");
-  const a = new Timeline(ring.start("a", "--start", "--start-quorum", "all", ...METRICS));
+  const a = new Timeline(ring.start("a", "--start", ...METRICS));
   await a.reaches(working(1), []);
   await a.node.type("lock\n");
   await a.reaches({ ...working(1), holding: 1 }, []);

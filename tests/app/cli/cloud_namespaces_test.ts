@@ -159,10 +159,13 @@ cloudTest("a ring's clients reach their node, and learn that UDP is blocked", as
   await addRule(cloud, 1, "input", "meta l4proto udp reject");
   const [, ben] = [0, 1].map((place) => startNode(cloud, "tokenring", place));
   await ben.event("listening");
-  const client = (action: string) =>
-    start(cloud, 1, `tokenring ben ${action} --machines ${cloud.folder}/machines`);
-  await client("lock").complaint(/no answer over UDP from ada/);
-  assert.match(String((await client("status").event("status")).waitsFor), /over UDP/);
+  const client = `tokenring ben --machines ${cloud.folder}/machines`;
+  await cloud.start(cloud.all[1], ...`${client} lock -- true`.split(" ")).complaint(
+    /no answer over UDP from ada/,
+  );
+  const { waitsFor, leaseMs } = await start(cloud, 1, `${client} status`).event("status");
+  assert.match(String(waitsFor), /over UDP/);
+  assert.equal(leaseMs, 10_000, "the default lease of separate machines");
 });
 
 cloudTest(

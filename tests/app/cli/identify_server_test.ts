@@ -59,7 +59,7 @@ ioTest("a client that finds another server at a port reports what it is", async 
     "node of a token ring": (address: string) => {
       const file = `${folder}/at-${address.replace(":", "-")}`;
       Deno.writeTextFileSync(file, `a ${address}\n`);
-      return ["tokenring", "--machines", file, "--name", "a", "lock"];
+      return ["tokenring", "--machines", file, "--name", "a", "unlock"];
     },
   };
   for (const [what, words] of Object.entries(clients)) {

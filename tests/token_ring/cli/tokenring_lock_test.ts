@@ -3,7 +3,7 @@ import { GuardConnection } from "../../../src/token_ring/host/guard/guard_connec
 import { commandLine } from "../../../src/os/shell_quote.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { ask } from "../../cli/nodes.ts";
-import { runHere } from "../../cli/run_here.ts";
+import { runHere, startInteractive } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { testWith } from "../../requirements.ts";
 import { poll } from "../../waiter.ts";
@@ -26,16 +26,14 @@ test("lock runs a command through the running node, and returns its exit code", 
 
 test("lock without a node joins the ring, creates the token if necessary, and leaves", async () => {
   await using ring = Ring.of("a", "b", "c");
-  const both = await Promise.all(
-    ["a", "b"].map((name) => ring.runLockedHere(name, [], note(ring))),
-  );
-  // A process that starts much earlier than the other warns that it is alone.
-  const alone = "mpcomm tokenring: warning: no quorum: only 1 of 3 machines answers; ";
-  for (const { code, stderr } of both) {
-    assert.match(stderr, new RegExp(`^(${alone}.*\\n)?$`));
+  const all = await Promise.all(ring.names.map((name) => ring.runLockedHere(name, [], note(ring))));
+  // A process that starts much earlier than the others warns that it waits for them.
+  const waiting = "mpcomm tokenring: warning: (no quorum: )?the ring's first token needs all ";
+  for (const { code, stderr } of all) {
+    assert.match(stderr, new RegExp(`^(${waiting}.*\\n)*$`));
     assert.equal(code, 0);
   }
-  assertNoted(ring, both.length);
+  assertNoted(ring, all.length);
 });
 
 test("of several locks with one name and no node, one becomes the node, and all are served", async () => {
@@ -92,7 +90,8 @@ test("--try gives up without a majority, also without a command", async () => {
   await using ring = Ring.withLease("300ms", "a", "b", "c");
   await ring.start("a", "--start").event("listening");
   for (const command of [["--", "true"], []]) {
-    const { code, stderr } = await runHere(ring.words("a", "lock", "--try", ...command));
+    const { code, stderr } = await startInteractive(ring.words("a", "lock", "--try", ...command))
+      .end();
     assert.match(stderr, /no quorum/);
     assert.equal(code, 1);
   }
@@ -258,7 +257,7 @@ test("a nested lock on the same ring is refused at once, even inside another rin
   await using other = Ring.of("a");
   await ring.startAll();
   const script = [
-    `unset MPCOMM_FENCE; ${lockLine(ring, "a")}`,
+    `unset MPCOMM_FENCE; ${lockLine(ring, "a", "--", "true")}`,
     lockLine(ring, "b", "--timeout", "1h", "--", "true"),
     lockLine(ring, "a", "--try", "--", "true"),
     lockLine(other, "a", "--", "sh", "-c", `echo other; ${lockLine(ring, "a", "--", "true")}`),

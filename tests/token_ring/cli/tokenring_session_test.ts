@@ -70,12 +70,13 @@ Deno.test("commands are case-insensitive, and unknown ones are refused", () => {
   assert.match(String(streams.events[2]!.reason), /did you mean lock\?$/);
 });
 
-Deno.test("after a change of the machines, start is accepted once although there is a token", () => {
+Deno.test("start is accepted again while the node waits for the ring to start", () => {
   const { session, node, streams } = makeSession();
   node.isStarted = true;
   node.expectsStart = true;
   for (const line of ["lock", "start", "start"]) session.feed(line);
   assert.deepEqual(streams.events.map(({ event }) => event), ["ok", "ok", "error"]);
+  assert.match(streams.err, /^ok: the ring starts once enough machines are running$/m);
   assert.equal(session.state, "waiting");
 });
 
@@ -174,10 +175,9 @@ Deno.test("start in a started ring says what the node knows, and promises no new
   for (const [changes, answer] of answers) {
     const { session, node, streams } = makeSession();
     node.isStarted = true;
-    node.expectsStart = true;
     node.status = { ...STATUS, ...changes };
-    for (const line of ["start", "start"]) session.feed(line);
-    assert.equal(streams.err, `ok: ${answer}\nmpcomm tokenring: start: ${answer}\n`);
+    session.feed("start");
+    assert.equal(streams.err, `mpcomm tokenring: start: ${answer}\n`);
   }
 });
 
@@ -215,7 +215,7 @@ for (const otherHost of ["localhost", "192.0.2.1"]) {
     };
     const tooFew = { type: "quorum", hasQuorum: false, reached: 3, machines: 6 };
     assert.equal(textOf({ ...tooFew, hasQuorum: true, reached: 4 }), "");
-    assert.match(textOf(tooFew), /3 of 6 .* start 1 more, or shorten the machines file/);
+    assert.match(textOf(tooFew), /3 of 6 .* start 1 more\n$/);
     assert.doesNotMatch(streams.err, /warning/, "the others may not have been started yet");
     const startWait = { type: "warning", reason: "waiting for b", isStartWait: true };
     assert.equal(textOf(startWait), "Waiting for b\n");

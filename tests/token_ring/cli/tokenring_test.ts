@@ -75,7 +75,9 @@ testWith("a Unix-only command")(
   "a minority reports no quorum, and doesn't grant the lock",
   async () => {
     await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c", "d", "e");
-    const a = ring.start("a", "--start");
+    const nodes = await ring.startAll();
+    for (const node of nodes) await node.stop();
+    const a = ring.start("a");
     const { reached, needed, machines } = await a.event("quorum", (event) => !event.quorum);
     assert.ok(Number(reached) < 3);
     assert.deepEqual({ needed, machines }, { needed: 3, machines: 5 });
@@ -208,7 +210,7 @@ ioTest("two rings don't mix, and a node with another file is reported once", asy
   await a.event("listening");
   const other = ["--machines", `${ring.folder}/other.txt`, "--state", `${ring.folder}/z.json`];
   await using _z = startHere(["tokenring", ...other, "--name", "z", "--json"]);
-  const { reason } = await a.event("warning");
+  const { reason } = await a.event("warning", ({ reason }) => /another ring/.test(`${reason}`));
   assert.equal(
     String(reason).split(". ")[0],
     `z (${ring.addresses[1]}) is in another ring: its --lease is 1.5s, not 1m; ` +
@@ -254,7 +256,7 @@ testWith("a Unix-only command")("conflicting options are refused in one line", a
     [ring.words("a", "--next", "z").slice(1), /--next: No machine "z": choose b/],
     [ring.words("a", "--next", "a").slice(1), /--next: a is the node itself/],
     [ring.words("a", "--pace", "1h").slice(1), /--pace/],
-    ...[["lock", "--", "true"], ["lock"], ["status"]].map((action): [string[], RegExp] => [
+    ...[["lock", "--", "true"], ["unlock"], ["status"]].map((action): [string[], RegExp] => [
       ["--machines", ring.file, ...action],
       /NAME is missing: choose a or b/,
     ]),
@@ -294,7 +296,9 @@ ioTest("a node reports that its port is taken", async () => {
 
 ioTest("when the last machine arrives, every node says that all are in the ring", async () => {
   await using ring = Ring.of("a", "b", "c", "d");
-  const nodes = [ring.start("a", "--start"), ring.start("b"), ring.start("c")];
+  const nodes = ["a", "b", "c"].map((name) =>
+    ring.start(name, "--start", "--start-quorum", "majority")
+  );
   await Promise.all(nodes.map((node) => inRing(node, ["a", "b", "c"])));
   nodes.push(ring.start("d"));
   await Promise.all(nodes.map((node) => node.complaint(/In the ring: \w, \w, \w and \w/)));

@@ -7,7 +7,15 @@ powerCutTest("a vote in a new state folder survives a power cut", async (folder,
   const machines = [{ name: "a", address: { host: "127.0.0.1", port: 1 } }];
   const { ring, list } = await identifyRing(machines, 1500);
   const boundAddress = "127.0.0.1:1";
-  const owner = { ring, list, machines, boundAddress, node: "a", self: 0, leaseMs: 1500 };
+  const owner = {
+    ring,
+    list,
+    lines: ["a 127.0.0.1:1"],
+    boundAddress,
+    node: "a",
+    self: 0,
+    leaseMs: 1500,
+  };
   const path = `${folder}/state/ring/vote.json`;
   const file = await RingVoteFile.open(path, owner);
   disk.assertDurable();

@@ -12,7 +12,7 @@ class Machines implements AsyncDisposable {
   readonly #addresses = new Map<string, RingMachine["address"]>();
   readonly nodes = new Map<string, RingNode>();
   readonly #warnings: string[] = [];
-  readonly #changed = new Waiter(() => `The warnings were: ${this.#warnings.join("\n")}`);
+  readonly #changed: Waiter = new Waiter(() => `The warnings were: ${this.warnings}`);
 
   /** Starts or restarts each of `names` with a file that lists `list`. */
   async run(names: string, list: string, more: Partial<TokenRingHostOptions> = {}): Promise<void> {
@@ -41,6 +41,15 @@ class Machines implements AsyncDisposable {
     await Promise.all([...names].map((name) => this.nodes.get(name)?.leave()));
   }
 
+  /** Kills these nodes and deletes their state files, as when containers are recreated. */
+  async destroy(names: string): Promise<void> {
+    for (const name of names) {
+      await this.nodes.get(name)!.close();
+      this.nodes.delete(name);
+      Deno.removeSync(`${this.#folder}/${name}.json`);
+    }
+  }
+
   addressOf(name: string): RingMachine["address"] {
     if (!this.#addresses.has(name)) this.move(name);
     return this.#addresses.get(name)!;
@@ -50,8 +59,11 @@ class Machines implements AsyncDisposable {
     this.#addresses.set(name, { host: "127.0.0.1", port: freePort() });
   }
 
-  rename(name: string, newName: string): void {
-    this.#addresses.set(newName, this.addressOf(name));
+  /** Starts each node of `route` with the following one as its chosen successor. */
+  async link(route: string, list: string): Promise<void> {
+    for (let i = 0; i + 1 < route.length; i++) {
+      await this.run(route[i], list, { next: list.indexOf(route[i + 1]) });
+    }
   }
 
   /** Takes the lock at a node and releases it. Returns the fencing number. */
@@ -69,6 +81,10 @@ class Machines implements AsyncDisposable {
     const fence = await promise;
     await handle.unlock();
     return fence;
+  }
+
+  get warnings(): string {
+    return this.#warnings.join("\n");
   }
 
   async warns(pattern: RegExp): Promise<void> {
@@ -90,14 +106,11 @@ ioTest("in a rolling change from three machines to five, one list grants at a ti
   await Promise.all([..."abc"].map((name) => machines.fence(name)));
   await machines.run("cde", "abcde");
   const late = machines.fence("d");
-  await machines.warns(/^c: the machines file has changed.* waiting for 1 of a, b to run with/);
-  assert.match(
-    machines.nodes.get("d")!.status.waitsFor!,
-    /waiting for c to finish the change.* restart this node/,
-  );
+  await machines.warns(/^c: a changed machines file .* waiting for a, b \(3 of 5 are here\)/);
+  assert.match(machines.nodes.get("d")!.status.waitsFor!, /waiting for a, b /);
   const before = await machines.fence("a");
   assert.equal(machines.nodes.get("d")!.stats.grants, 0);
-  await machines.run("b", "abcde");
+  await machines.run("ab", "abcde");
   assert.ok(await late > before);
 });
 
@@ -122,33 +135,44 @@ ioTest(
   async () => {
     await using machines = new Machines();
     await machines.run("abc", "abc");
-    await machines.fence("a");
+    await Promise.all([..."abc"].map((name) => machines.fence(name)));
     await machines.stop("a");
     const before = await machines.fence("b");
     await machines.stop("bc");
     await machines.run("a", "a");
-    await machines.warns(/^a: .* waiting for 1 of b, c .* --dead/);
+    await machines.warns(/^a: b at .*, c at .* could still grant the lock .* --dead b,c$/);
     await machines.run("a", "a", { deadNames: ["b", "c", "z"] });
     await machines.warns(/^a: --dead has no effect for z: .* are b, c$/);
     assert.ok(await machines.fence("a") > before);
   },
 );
 
-ioTest("a ring stops when it meets one of its machines in another ring", async () => {
+ioTest("new machines start no second ring while a listed one is unreachable", async () => {
+  await using machines = new Machines();
+  await machines.run("a", "a");
+  machines.nodes.get("a")!.receive = () => {};
+  await machines.run("de", "ade");
+  const late = machines.fence("d");
+  await machines.warns(/^d: the ring's first token needs all machines: waiting for a /);
+  const before = await machines.fence("a");
+  assert.equal(machines.nodes.get("d")!.stats.grants, 0);
+  await machines.run("a", "ade");
+  assert.ok(await late > before);
+});
+
+ioTest("with the start quorum majority, new machines wait for a ring that they reach", async () => {
   await using machines = new Machines();
   await machines.run("a", "a");
   await machines.fence("a");
-  // The older ring hears nothing until the other has a token.
-  const older = machines.nodes.get("a")!;
-  const { receive } = older;
-  older.receive = () => {};
-  await machines.run("de", "ade");
-  await machines.fence("d");
-  older.receive = receive;
-  await machines.warns(/^[de]: another ring with some of these machines is running, in which a /);
+  await machines.run("d", "ade", { startQuorum: "majority" });
+  await machines.warns(/^d: a \(.*\) is in another ring/);
+  await machines.run("e", "ade", { startQuorum: "majority" });
+  const late = machines.fence("d");
+  await machines.warns(/^d: a at .* could still grant the lock .* with the new file$/);
   const before = await machines.fence("a");
+  assert.equal(machines.nodes.get("d")!.stats.grants, 0);
   await machines.run("a", "ade");
-  assert.ok(await machines.fence("d") > before);
+  assert.ok(await late > before);
 });
 
 ioTest("a second process can't be the same node by listening at another address", async () => {
@@ -166,44 +190,63 @@ ioTest("a second process can't be the same node by listening at another address"
   assert.deepEqual(machines.nodes.get("a")!.address, listen);
 });
 
-ioTest(
-  "a ring follows a rival to its unlisted machines, and resumes when they are gone",
-  async () => {
-    await using machines = new Machines();
-    await machines.run("ab", "abc");
-    await machines.fence("a");
-    await machines.run("cde", "cde", { startQuorum: "all" });
-    await machines.warns(/^a: another ring .* --dead c,d,e$/);
-    await machines.warns(/^d: [ab] \(.*\) is in another ring/);
-    const rivalFence = await machines.fence("d");
-    await machines.stop("cde");
-    assert.ok(await machines.fence("b") > rivalFence);
-    await machines.warns(/^a: the other ring has ended/);
-    await machines.fence("a");
-    const { blockReason, waitsFor, hasQuorum } = machines.nodes.get("a")!.stats;
-    assert.deepEqual([blockReason, waitsFor, hasQuorum], [null, undefined, true]);
-  },
-);
+ioTest("fencing numbers keep increasing after all state files are lost", async () => {
+  await using machines = new Machines();
+  await machines.run("abc", "abc");
+  const before = Math.max(...await Promise.all([..."abc"].map((name) => machines.fence(name))));
+  await machines.destroy("abc");
+  await machines.run("abc", "abc");
+  const after = await machines.fence("a");
+  assert.ok(after > before && Number.isSafeInteger(after), `${after} after ${before}`);
+});
 
-for (const ending of ["stops", "is replaced at its address"]) {
-  ioTest(`a third file without the rival's machine waits until the rival ${ending}`, async () => {
-    await using machines = new Machines();
-    await machines.run("ab", "abc");
-    await machines.fence("a");
-    await machines.run("c", "c");
-    const rivalFence = await machines.fence("c");
-    await machines.warns(/^a: another ring .* --dead c$/);
-    await machines.warns(/^b: another ring .* --dead c$/);
-    if (ending !== "stops") machines.rename("c", "d");
-    await machines.run("ab", "abd");
-    assert.match(machines.nodes.get("a")!.status.waitsFor!, /^another ring .* --dead c$/);
-    if (ending === "stops") {
-      await machines.warns(/^c: . \(.*\) is in another ring: .*\bd\b/);
-      await machines.stop("c");
-    } else {
-      await machines.nodes.get("c")!.close();
-      await machines.run("d", "abd");
-    }
-    assert.ok(await machines.fence("a") > rivalFence);
-  });
-}
+ioTest("a node that has lost its state file rejoins only once all machines run", async () => {
+  await using machines = new Machines();
+  await machines.run("abc", "abc");
+  const before = Math.max(...await Promise.all([..."abc"].map((name) => machines.fence(name))));
+  await machines.stop("c");
+  await machines.destroy("b");
+  await machines.run("b", "abc");
+  const late = machines.fence("b");
+  await machines.warns(/^b: .* a new state file needs all machines: waiting for c /);
+  assert.equal(machines.nodes.get("b")!.stats.blockReason, "list_change");
+  await machines.run("c", "abc");
+  assert.ok(await late > before);
+});
+
+ioTest("four of six machines run once they are linked into a circle", async () => {
+  await using machines = new Machines();
+  await machines.link("acbd", "abcdef");
+  await machines.run("d", "abcdef");
+  await machines.warns(/^a: .* waiting for e, f \(4 of 6 are here\)/);
+  await machines.link("da", "abcdef");
+  for (const name of "abcd") await machines.fence(name);
+  assert.doesNotMatch(machines.warnings, /next nodes/);
+  // A machine that was left out joins the running ring, although another is still absent.
+  await machines.run("e", "abcdef");
+  await machines.fence("e");
+});
+
+ioTest("three of six machines run once the file is shortened, without --dead", async () => {
+  await using machines = new Machines();
+  await machines.link("abca", "abcdef");
+  await machines.warns(/^a: .* waiting for d, e, f \(3 of 6 are here\).* restart the nodes$/);
+  await machines.run("abc", "abc");
+  for (const name of "abc") await machines.fence(name);
+});
+
+ioTest("contradictory next nodes get a warning, and the ring runs anyway", async () => {
+  await using machines = new Machines();
+  await machines.link("aca", "abc");
+  await machines.link("bc", "abc");
+  for (const name of "abc") {
+    await machines.warns(new RegExp(`^${name}: the chosen next nodes .* from b to c\\b`));
+    await machines.fence(name);
+  }
+});
+
+ioTest("a majority start that lacks machines says how many", async () => {
+  await using machines = new Machines();
+  await machines.run("a", "abc", { startQuorum: "majority" });
+  await machines.warns(/^a: .* needs a majority: waiting for 1 of b, c \(1 of 3 is here\)/);
+});

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { userInfo } from "node:os";
-import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
+import { identifyRing, toMachineLines } from "../../../src/token_ring/host/ring_machines.ts";
 import {
   defaultVotePath,
   RingVoteFile,
   VoteFileError,
+  type VoteFileOwner,
 } from "../../../src/token_ring/host/ring_vote_file.ts";
-import type { VoteFileOwner } from "../../../src/token_ring/host/vote_file_format.ts";
 import { VoteFileLock } from "../../../src/token_ring/host/vote_file_lock.ts";
+import { earlierLists, NEW_LIST_STATE } from "../../../src/token_ring/protocol/state_file.ts";
 import { denoDir } from "../../deno_dir.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -22,7 +23,15 @@ async function makeOwner(...lines: string[]): Promise<VoteFileOwner> {
   const { ring, list } = await identifyRing(machines, 1500);
   const self = machines.findIndex(({ name }) => name === "a");
   const boundAddress = `10.0.0.1:${machines[self]!.address.port}`;
-  return { ring, list, machines, boundAddress, node: "a", self, leaseMs: 1500 };
+  return {
+    ring,
+    list,
+    lines: toMachineLines(machines),
+    boundAddress,
+    node: "a",
+    self,
+    leaseMs: 1500,
+  };
 }
 
 const OWNER = await makeOwner("b 2", "a 1", "c 3");
@@ -131,7 +140,18 @@ ioTest("a damaged file is refused, whatever is missing in it", async () => {
   (await RingVoteFile.open(state.path, OWNER)).store({ epoch: 7, candidate: 1 });
   const contents = JSON.parse(await Deno.readTextFile(state.path));
   const damaged: string[] = ["", "\n", "null", "[]", "7", '{"', "\u0000", " ".repeat(5000)];
-  for (const field of ["format", "ring", "node", "epoch", "candidate", "leaseMs"]) {
+  for (
+    const field of [
+      "format",
+      "ring",
+      "node",
+      "epoch",
+      "candidate",
+      "leaseMs",
+      "fenceLimit",
+      "listState",
+    ]
+  ) {
     damaged.push(JSON.stringify({ ...contents, [field]: undefined }));
     damaged.push(JSON.stringify({ ...contents, [field]: -1 }));
   }
@@ -157,19 +177,6 @@ ioTest("a draft left by a power failure is ignored", async () => {
   assert.equal((await RingVoteFile.open(state.path, OWNER)).vote.epoch, 7);
 });
 
-/** What `b6ae84b` writes: its field `ring` is the list. */
-function releasedFile(ring: string, epoch: number, candidate: number): string {
-  const rest = { leaseMs: 1500, supportsUntilSeconds: 0 };
-  return JSON.stringify({
-    format: "mpcomm token ring 1",
-    ring,
-    node: "a",
-    epoch,
-    candidate,
-    ...rest,
-  });
-}
-
 /** The same machines in another order. */
 const REORDERED = await makeOwner("a 1", "c 3", "b 2");
 
@@ -180,18 +187,6 @@ ioTest("a vote is kept when the machines are reordered, but for no candidate", a
   assert.deepEqual(reordered.vote, { epoch: 7, candidate: REORDERED.self });
   assert.equal(reordered.quarantineMs, 1500);
 });
-
-ioTest(
-  "a file of b6ae84b opens, whether or not the machines were reordered",
-  async () => {
-    using state = new StateFolder();
-    await Deno.mkdir(`${state}/deep`);
-    await Deno.writeTextFile(state.path, releasedFile(OWNER.list, 5, 2));
-    assert.deepEqual((await RingVoteFile.open(state.path, OWNER)).vote, { epoch: 5, candidate: 2 });
-    await Deno.writeTextFile(state.path, releasedFile(OWNER.list, 5, 2));
-    assert.equal((await RingVoteFile.open(state.path, REORDERED)).vote.epoch, 5);
-  },
-);
 
 ioTest("at the default path a vote is found by its ring, and kept in one file", async () => {
   using state = new StateFolder();
@@ -210,17 +205,17 @@ ioTest("at the default path a vote is found by its ring, and kept in one file", 
   assert.equal((await open(other)).vote.epoch, 0);
   assert.equal((await open({ ...OWNER, node: "b-a" })).vote.epoch, 0);
   assert.equal(files().length, 3);
-
-  // It may be for this ring, in an order that is no longer known.
-  await Deno.writeTextFile(
-    `${folder}/0123456701234567-a.json`,
-    releasedFile("0123456701234567", 9, 0),
-  );
-  assert.equal((await open(OWNER)).vote.epoch, 9);
-  assert.equal(files().length, 4);
 });
 
-ioTest("with other machines, a node remembers its vote and its previous list", async () => {
+/** Stores what a node has after it has taken part in its ring. */
+function takePart(file: RingVoteFile, { lines }: VoteFileOwner): void {
+  const start = { stateIds: [1], absent: [], floor: 0, fenceLimit: 0 };
+  file.storeListState({ ...NEW_LIST_STATE, list: lines, stateId: 1, start, hasTakenPart: true });
+  file.store({ epoch: 7, candidate: 2 });
+  file.storeFenceLimit(50_000);
+}
+
+ioTest("with other machines, a node remembers its vote, its fences and its list", async () => {
   const changes = [
     FIVE,
     await makeOwner("b 2", "a 1"),
@@ -233,93 +228,46 @@ ioTest("with other machines, a node remembers its vote and its previous list", a
       using state = new StateFolder();
       const open = (owner: VoteFileOwner) =>
         isDefault ? state.openDefault(owner) : RingVoteFile.open(state.path, owner);
-      const first = await open(OWNER);
-      first.storeList(0, false);
-      first.store({ epoch: 7, candidate: 2 });
+      takePart(await open(OWNER), OWNER);
       await open(owner);
-      const { vote, lists, quarantineMs } = await open(owner);
-      assert.deepEqual([vote.epoch, lists.floor, quarantineMs], [7, 8, 1500]);
-      assert.deepEqual(lists.previous, [THREE_LINES]);
-      assert.ok(lists.own.includes(THREE_LINES[0]!));
-      (await open(owner)).storeList(20, true);
-      const done = (await open(owner)).lists;
-      assert.deepEqual([done.previous, done.floor], [[], 20]);
-      const back = (await open(OWNER)).lists;
-      assert.deepEqual([back.previous, back.floor], [[done.current], 20]);
+      const changed = await open(owner);
+      const { vote, fenceLimit, listState, quarantineMs } = changed;
+      assert.deepEqual([vote.epoch, fenceLimit, quarantineMs], [7, 50_000, 1500]);
+      assert.deepEqual(earlierLists(listState, owner.lines), [THREE_LINES]);
+      takePart(changed, owner);
+      assert.deepEqual(earlierLists((await open(owner)).listState, owner.lines), []);
+      assert.deepEqual(earlierLists((await open(OWNER)).listState, OWNER.lines), [owner.lines]);
     }
   }
 });
 
 ioTest("a list that the node has never used is forgotten", async () => {
   using state = new StateFolder();
-  (await state.openDefault(OWNER)).storeList(0, false);
+  takePart(await state.openDefault(OWNER), OWNER);
   await state.openDefault(await makeOwner("a 1", "x 8", "y 9"));
-  assert.deepEqual((await state.openDefault(FIVE)).lists.previous, [THREE_LINES]);
-  assert.deepEqual((await state.openDefault(OWNER)).lists.previous, []);
+  const findEarlier = async (owner: VoteFileOwner) =>
+    earlierLists((await state.openDefault(owner)).listState, owner.lines);
+  assert.deepEqual(await findEarlier(FIVE), [THREE_LINES]);
+  assert.deepEqual(await findEarlier(OWNER), []);
 });
 
-ioTest("a ring at other addresses is a separate one, whose numbers begin higher", async () => {
+ioTest("a ring at other addresses is a separate one", async () => {
   using state = new StateFolder();
-  const first = await state.openDefault(OWNER);
-  first.storeList(0, false);
-  first.store({ epoch: 7, candidate: 2 });
+  takePart(await state.openDefault(OWNER), OWNER);
   const other = await state.openDefault(await makeOwner("a 11", "b 12", "c 13"));
-  assert.deepEqual([other.lists.previous, other.lists.floor, other.quarantineMs], [[], 8, 0]);
+  assert.deepEqual([other.listState, other.quarantineMs], [NEW_LIST_STATE, 0]);
   other.store({ epoch: 30, candidate: 0 });
-  const again = await state.openDefault(OWNER);
-  assert.deepEqual([again.vote, again.lists.floor], [{ epoch: 7, candidate: 2 }, 0]);
-  assert.equal(again.otherRingsEpochFloor, 31);
+  assert.deepEqual((await state.openDefault(OWNER)).vote, { epoch: 7, candidate: 2 });
 });
 
-ioTest("a renamed node continues above the numbers of the node that had its address", async () => {
+ioTest("a renamed node waits for the list of the node that had its address", async () => {
   using state = new StateFolder();
-  (await state.openDefault(OWNER)).store({ epoch: 7, candidate: 2 });
-  const machines = OWNER.machines.map(({ name, address }) => ({ name: `${name}2`, address }));
-  const { ring, list } = await identifyRing(machines, 1500);
-  const renamed = await state.openDefault({ ...OWNER, ring, list, machines, node: "a2" });
-  assert.equal(renamed.lists.floor, 8);
+  takePart(await state.openDefault(OWNER), OWNER);
+  const machines = [{ name: "z", address: { host: "10.0.0.1", port: 1 } }];
+  const lines = toMachineLines(machines);
+  const renamed = { ...OWNER, ...await identifyRing(machines, 1500), lines, node: "z", self: 0 };
+  assert.deepEqual((await state.openDefault(renamed)).listState.previous, [THREE_LINES]);
 });
-
-ioTest("of the files that ac5d6a40 has left for two lists, the later one counts", async () => {
-  for (const latest of [OWNER, FIVE]) {
-    using state = new StateFolder();
-    await Deno.mkdir(`${state}/deep`);
-    for (const owner of [OWNER, FIVE]) {
-      const released = { ...JSON.parse(releasedFile(owner.list, 5, 2)), machines: owner.ring };
-      await Deno.writeTextFile(state.defaultPath(owner), JSON.stringify(released));
-      if (owner !== latest) await Deno.utime(state.defaultPath(owner), 1000, 1000);
-    }
-    const { previous, floor } = (await state.openDefault(FIVE)).lists;
-    assert.deepEqual([previous, floor], latest === OWNER ? [[THREE_LINES], 6] : [[], 0]);
-  }
-});
-
-ioTest(
-  "a removed machine is switched only if it isn't running, and then waits for the new list",
-  async () => {
-    using state = new StateFolder();
-    const b = { ...OWNER, node: "b", self: 0, boundAddress: "10.0.0.1:2" };
-    for (const owner of [OWNER, b]) {
-      const file = await state.openDefault(owner);
-      file.storeList(0, false);
-      file.store({ epoch: owner === b ? 9 : 7, candidate: 0 });
-    }
-    const alone = await state.openDefault(await makeOwner("a 1"));
-    {
-      using _running = new VoteFileLock(state.defaultPath(b), "b");
-      assert.deepEqual(await alone.switchStoppedMachines(), []);
-    }
-    const [switched] = await alone.switchStoppedMachines();
-    assert.deepEqual([switched!.own, switched!.floor, switched!.quarantineMs], [
-      [THREE_LINES[1]],
-      10,
-      1500,
-    ]);
-    assert.deepEqual(await alone.switchStoppedMachines(), []);
-    const again = await state.openDefault(b);
-    assert.deepEqual([again.lists.previous, again.vote.epoch], [[alone.lists.current], 9]);
-  },
-);
 
 ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
   using state = new StateFolder();
@@ -331,22 +279,6 @@ ioTest("the file of a node that still runs with its previous list isn't taken ov
   }
   await state.openDefault(moved);
 });
-
-ioTest(
-  "a file of ac5d6a40 opens with other machines, and its list is found if they were added",
-  async () => {
-    const released = { ...JSON.parse(releasedFile(OWNER.list, 5, 2)), machines: OWNER.ring };
-    for (const owner of [FIVE, await makeOwner("a 1", "b 2")]) {
-      using state = new StateFolder();
-      await Deno.mkdir(`${state}/deep`);
-      await Deno.writeTextFile(state.defaultPath(OWNER), JSON.stringify(released));
-      const { lists, warning } = await state.openDefault(owner);
-      assert.equal(lists.floor, 6);
-      assert.deepEqual(lists.previous, owner === FIVE ? [THREE_LINES] : []);
-      assert.equal(warning !== null, owner !== FIVE);
-    }
-  },
-);
 
 ioTest("the default path is below the XDG state folder", () => {
   const path = defaultVotePath("0123", "a:b");
@@ -373,29 +305,3 @@ testWith("root")(
     assert.equal(await find(), `${home}/${tail}/0123-a.json`);
   },
 );
-
-/** A ring of c, d and e that has a quorum. */
-const RIVAL = {
-  sender: "c 10.0.0.1:3",
-  list: ["c 10.0.0.1:3", "d 10.0.0.1:4", "e 10.0.0.1:5"],
-  leaseMs: 1500,
-  isYielding: false,
-};
-
-ioTest("a rival outlives a file that lists none of its machines, and a new name", async () => {
-  using state = new StateFolder();
-  (await state.openDefault(OWNER)).storeRivals([RIVAL]);
-  const third = await makeOwner("a 1", "b 2");
-  assert.deepEqual((await state.openDefault(third)).lists.rivals?.[0].list, RIVAL.list);
-  const machines = third.machines.with(0, { ...third.machines[0], name: "z" });
-  const renamed = { ...third, ...await identifyRing(machines, 1500), machines, node: "z" };
-  assert.deepEqual((await state.openDefault(renamed)).lists.rivals?.[0].list, RIVAL.list);
-});
-
-ioTest("a node that was given a rival's file leaves that ring only by a list change", async () => {
-  using state = new StateFolder();
-  const list = [...THREE_LINES, "d 10.0.0.1:4", "e 10.0.0.1:5"];
-  (await state.openDefault(OWNER)).storeRivals([{ ...RIVAL, list }]);
-  assert.deepEqual((await state.openDefault(FIVE)).lists.rivals, []);
-  assert.deepEqual((await state.openDefault(OWNER)).lists.previous, [list]);
-});

@@ -1,10 +1,16 @@
 import assert from "node:assert/strict";
+import { pack } from "msgpackr";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
 import type { LockListener } from "../../../src/token_ring/host/ring_lock.ts";
-import { identifyRing, isAddressInUse } from "../../../src/token_ring/host/ring_machines.ts";
+import {
+  defaultLeaseMs,
+  identifyRing,
+  isAddressInUse,
+} from "../../../src/token_ring/host/ring_machines.ts";
 import { type RingHostEvent, RingNode } from "../../../src/token_ring/host/ring_node.ts";
 import type { RingMachine } from "../../../src/token_ring/wire/list_datagrams.ts";
+import { RingDatagramKind } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { Waiter } from "../../waiter.ts";
@@ -333,6 +339,40 @@ ioTest("malformed datagrams are counted, and have no other effect", async () => 
   await request.hears("granted");
   assert.equal(all.nodes[0]!.status.malformed, 4);
   await handle.unlock();
+});
+
+ioTest(
+  "a node says that another runs another version, in a warning and in its status",
+  async () => {
+    await using all = await Nodes.open(2);
+    await all.nodes[1].leave();
+    const [own, other] = all.machines.map(({ address: { host: hostname, port } }) => (
+      { transport: "udp", hostname, port } as const
+    ));
+    const { group } = await identifyRing(all.machines, LEASE_MS);
+    const old = Deno.listenDatagram(other);
+    // Version 1, from node 1, with an incarnation and no chosen successor.
+    const hello = pack([1, RingDatagramKind.hello, group, 1, 7, null]);
+    for (let i = 0; i < 2; i++) await old.send(hello, own);
+    old.close();
+    const pattern = new RegExp(
+      `^the node at 127.0.0.1:${other.port} runs another version of mpcomm`,
+    );
+    await all.until(() =>
+      all.events.some((event) => event.type === "warning" && pattern.test(event.reason))
+    );
+    assert.match(all.nodes[0].status.waitsFor!, pattern);
+    assert.equal(all.nodes[0].status.malformed, 0);
+  },
+);
+
+Deno.test("the default lease is short only if all addresses are loopback", () => {
+  const leaseOf = (...hosts: string[]) =>
+    defaultLeaseMs(hosts.map((host, i) => ({ name: `n${i}`, address: { host, port: 7001 + i } })));
+  assert.equal(leaseOf("127.0.0.1", "LocalHost", "::1", "127.0.0.2"), 1500);
+  assert.equal(leaseOf("127.0.0.1", "192.0.2.1"), 10_000);
+  assert.equal(leaseOf("192.0.2.1", "192.0.2.1"), 10_000);
+  assert.equal(leaseOf("ada.test"), 10_000);
 });
 
 ioTest("an address in use is distinguished from other failures", async () => {
