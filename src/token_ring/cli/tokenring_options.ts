@@ -102,10 +102,8 @@ export const parser = merge(
       duration({ minMs: MIN_LEASE_MS, maxMs: MAX_LEASE_MS }),
       "How long a lease lasts unless it is extended. A longer one tolerates longer pauses, " +
         "but makes the others wait longer after the holder crashes " +
-        `(default: ${formatDuration(DEFAULT_LEASE_MS)}, or ${
-          formatDuration(LOOPBACK_LEASE_MS)
-        } if ` +
-        "all addresses are loopback; with an ACTION, the node's)",
+        `(default: ${formatDuration(DEFAULT_LEASE_MS)}, or if all addresses are loopback, ` +
+        `${formatDuration(LOOPBACK_LEASE_MS)}; with an ACTION, the node's)`,
     ),
     state: maybe(
       "--state",

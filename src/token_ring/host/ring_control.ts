@@ -96,7 +96,7 @@ export class RingControl {
     } else if (request.type === "lock") await this.#serveLock(connection, request);
     else if (request.type === "command") await this.#serveCommand(connection, request);
     else if (request.type === "dead") {
-      if (request.startQuorum === "majority") this.#node.allowMajorityStart();
+      if (request.startQuorum) this.#node.setStartQuorum(request.startQuorum);
       await connection.send(this.#node.declareDead(request.names));
     }
   }
@@ -132,7 +132,7 @@ export class RingControl {
       request.sentAt,
     );
     this.#sessions.add(session);
-    if (request.startQuorum === "majority") this.#node.allowMajorityStart();
+    if (request.startQuorum) this.#node.setStartQuorum(request.startQuorum);
     this.#node.start(); // A client has no prompt at which to type `start`.
     session.start(this.#node);
     for (;;) {
@@ -148,7 +148,7 @@ export class RingControl {
   /** Forwards a command from another process to the node's session. */
   async #serveCommand(connection: TcpConnection, request: RingCommandRequest): Promise<void> {
     const { command } = request;
-    if (request.startQuorum === "majority") this.#node.allowMajorityStart();
+    if (request.startQuorum) this.#node.setStartQuorum(request.startQuorum);
     const finalReply = Promise.withResolvers<RingReply>();
     const repeatField = command === "lock" && { willRepeat: true };
     const cancel = this.#node.commandHandler?.execute(command, {

@@ -389,10 +389,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     return { type: "done", story: summary, fence: null };
   }
 
-  /** Lets the ring start without a minority of the machines. */
-  allowMajorityStart(): void {
-    this.#startQuorum = "majority";
-    this.#applyInput(() => this.#ring.allowMajorityStart(this.#now()));
+  /** Chooses the machines that a start of the ring needs. Does nothing if it has been started. */
+  setStartQuorum(startQuorum: StartQuorum): void {
+    this.#startQuorum = startQuorum;
+    this.#applyInput(() => this.#ring.setStartQuorum(startQuorum, this.#now()));
   }
 
   lock(listener: LockListener): LockHandle {

@@ -147,8 +147,8 @@ export class ListLayer {
     this.#isStartRequested = true;
   }
 
-  allowMajority(): void {
-    this.#isMajorityEnough = true;
+  setStartQuorum(startQuorum: "majority" | "all"): void {
+    this.#isMajorityEnough = startQuorum === "majority";
   }
 
   /** Takes the operator's word that these machines of earlier lists have stopped for good. */

@@ -11,7 +11,7 @@
  * - Getters: `deadline`, `status`, `details`, `isStarted`, `listWait`, `isChangingList`,
  *   `phase`, `removedLines`, `isNeeded`.
  * - Network input: `receive`, `onOtherList`.
- * - User commands: `start`, `allowMajorityStart`, `declareDead`, `lock`, `unlock`, `leave`.
+ * - User commands: `start`, `setStartQuorum`, `declareDead`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
  *
  * Times are in milliseconds on each node's own monotonic clock.
@@ -164,9 +164,8 @@ export class TokenRing {
     this.#advance(now);
   }
 
-  /** Switches to the start quorum `majority`. */
-  allowMajorityStart(now: Millis): void {
-    this.#lists?.allowMajority();
+  setStartQuorum(startQuorum: "majority" | "all", now: Millis): void {
+    this.#lists?.setStartQuorum(startQuorum);
     this.#advance(now);
   }
 

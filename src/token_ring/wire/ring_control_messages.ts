@@ -81,7 +81,7 @@ const targetFields = {
 
 /** The fields of the requests that may start the ring. */
 const startFields = {
-  /** `majority` switches the node to that start quorum. */
+  /** Switches the node to this start quorum. */
   startQuorum,
 };
 

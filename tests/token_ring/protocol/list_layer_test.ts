@@ -63,7 +63,7 @@ Deno.test("the operator can allow a majority while the node waits", () => {
   const machines = new Machines();
   machines.boot("ab", "abc");
   assert.equal(machines.served(), "");
-  machines.do("b", (ring, now) => ring.allowMajorityStart(now));
+  machines.do("b", (ring, now) => ring.setStartQuorum("majority", now));
   assert.equal(machines.served(), "ab");
 });
 

@@ -105,7 +105,7 @@ Deno.test("random well-formed messages and state files break no invariant", () =
       () => ring.unlock(request - pick(0, 1, 2), now),
       () => ring.tick(now += pick(100, 1000)),
       () => ring.slept(pick(1, 1000), now),
-      () => ring.allowMajorityStart(now),
+      () => ring.setStartQuorum("majority", now),
       () => ring.declareDead(["x"], now),
       () => ring.onOtherList(linesOf("abx"), 1000, pick("waiting", "started", "quorum"), now),
     ];
