@@ -137,8 +137,8 @@ export class EndedViews {
   /** Handles a frame of a flush. Returns undefined if no flush has this run number. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean | undefined {
     for (const flush of this.#flushes.values()) {
-      const isValid = flush.receive(run, frame, now);
-      if (isValid !== undefined) return isValid;
+      const transfer = flush.findTransfer(run);
+      if (transfer !== undefined) return transfer.receive(frame, now);
     }
     return undefined;
   }

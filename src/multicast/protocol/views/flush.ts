@@ -1,6 +1,7 @@
 /**
  * The flush of a view change: each member fetches its missing segments up to the cut from other
- * members, because the original sender may have failed.
+ * members, because the original sender may have failed. Each stream comes from one source, and
+ * different sources are asked in parallel.
  *
  * Lamport order needs no transfers, since a message is delivered only after all members have
  * received it.
@@ -8,6 +9,7 @@
 
 import { assert } from "../../../base/assert.ts";
 import { RetryTimer } from "../../../base/backoff.ts";
+import { indicesWhere } from "../../../base/indices.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import type { GroupProcess } from "../group_process.ts";
@@ -28,8 +30,9 @@ const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 250;
 
 /**
- * If a source sends nothing for this long, plus a few round trips, it may have failed, so the next
- * source is tried. The time doubles with each pass over the sources, since a queue may have grown.
+ * If a source sends nothing new for this long, plus a few round trips, it may have failed, so the
+ * next source is asked too. The time doubles whenever an unfinished request is replaced, since a
+ * queue may have grown.
  */
 const SOURCE_TIMEOUT_MS: Millis = 1000;
 
@@ -39,12 +42,21 @@ export interface FlushOutbox {
   sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
 }
 
-/** This member's outstanding request for segments. */
+/** Returns the members that may have p's stream up to the cut, in order of preference. */
+export type SourcesOf = (p: ProcessId) => readonly ProcessId[];
+
+/** A request to one source. */
 interface SegmentRequest {
-  readonly from: ProcessId;
+  /** Counts this member's requests from 1. */
+  readonly attempt: number;
+  /** For each stream, the segments after this one are requested. */
+  readonly afterSeqs: readonly number[];
   readonly transfer: Transfer;
-  lastFrameAt: Millis;
+  readonly timeoutMs: Millis;
   readonly retryTimer: RetryTimer;
+  /** The transfer's progress at the last tick, and when it last changed. */
+  progress: number;
+  progressAt: Millis;
 }
 
 /** One member's part in the flush of a view. The member's `GroupProcess` must be frozen. */
@@ -57,11 +69,12 @@ export class Flush {
   /** For each member, the last segment received in sequence. */
   readonly #heldSeqs: number[];
   readonly #outgoingTransfers = new Map<number, Transfer>();
-  #request: SegmentRequest | null = null;
+  /**
+   * The latest request to each source. It outlives a suspicion of the source, which may be false. A
+   * finished one stays open too, since the source retransmits until it gets an acknowledgement.
+   */
+  readonly #requests = new Map<ProcessId, SegmentRequest>();
   #attemptCount = 0;
-  #sourceTimeoutMs = SOURCE_TIMEOUT_MS;
-  /** The sources tried in the current pass over all sources. */
-  readonly #triedSources = new Set<ProcessId>();
 
   /** The segments received since the freeze. */
   readonly #lateSegments: Segment[] = [];
@@ -87,40 +100,27 @@ export class Flush {
     return this.#lateSegments.filter(({ sender, seq }) => seq <= cut[sender]!);
   }
 
-  /**
-   * Returns whether all segments up to the cut have been received. If not, requests them from one
-   * source at a time.
-   */
+  /** Returns whether all segments up to the cut have been received. If not, requests them. */
   fetchUpToCut(
     cut: readonly number[],
-    sources: readonly ProcessId[],
+    sourcesOf: SourcesOf,
     roundTripMs: Millis,
     now: Millis,
   ): boolean {
     if (this.#holds(cut)) return true;
-    const request = this.#request;
-    const isPending = request !== null && sources.includes(request.from);
-    const timeoutMs = this.#sourceTimeoutMs + 4 * roundTripMs;
-    if (isPending && now < request.lastFrameAt + timeoutMs) return false;
-    const otherSources = sources.filter((p) => p !== this.#self);
-    if (otherSources.length === 0) return false;
-    this.#endRequest();
-    // Track the tried sources: their order can change, so an index might pick the same dead one
-    // again.
-    if (otherSources.every((p) => this.#triedSources.has(p))) {
-      this.#triedSources.clear();
-      this.#sourceTimeoutMs = Math.min(2 * this.#sourceTimeoutMs, MAX_ROUND_TRIP_MS);
+    const missingStreams = indicesWhere(cut, (seq, p) => seq > this.#heldSeqs[p]!);
+    const streamsBySource = Map.groupBy(
+      missingStreams,
+      (p) => this.#chooseSource(sourcesOf(p), roundTripMs, now),
+    );
+    for (const [source, streams] of streamsBySource) {
+      if (source === null) continue;
+      // Skip the other streams, or several sources would send the same segments.
+      const afterSeqs = this.#heldSeqs.map((seq, p) =>
+        streams.includes(p) ? seq : Math.max(seq, cut[p]!)
+      );
+      this.#startRequest(source, afterSeqs, now);
     }
-    const source = otherSources.find((p) => !this.#triedSources.has(p))!;
-    this.#triedSources.add(source);
-    this.#attemptCount++;
-    const run = transferRunNumber(this.#view, this.#self, this.#attemptCount);
-    this.#request = {
-      from: source,
-      transfer: this.#openTransfer(run, source, this.#self, null),
-      lastFrameAt: now,
-      retryTimer: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
-    };
     return false;
   }
 
@@ -144,36 +144,35 @@ export class Flush {
     }
   }
 
-  /** Handles a frame of a transfer. Returns undefined if no transfer has this run number. */
-  receive(run: number, frame: Frame, now: Millis): boolean | undefined {
-    const transfer = this.#transfers().find((candidate) => candidate.run === run);
-    if (this.#request !== null && this.#request.transfer === transfer) {
-      this.#request.lastFrameAt = now;
-    }
-    return transfer?.receive(frame, now);
+  /** Returns the transfer with this run number, if any. */
+  findTransfer(run: number): Transfer | undefined {
+    return this.#transfers().find((transfer) => transfer.run === run);
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    let deadline = this.#request?.retryTimer.dueAt ?? Infinity;
+    let deadline = Infinity;
+    for (const { transfer, retryTimer } of this.#requests.values()) {
+      if (!transfer.hasReceivedAll) deadline = Math.min(deadline, retryTimer.dueAt);
+    }
     for (const transfer of this.#transfers()) deadline = Math.min(deadline, transfer.deadline);
     return deadline;
   }
 
-  /** Drives the transfers, and repeats the outstanding request. */
+  /** Drives the transfers, and repeats the outstanding requests. */
   tick(now: Millis): void {
     for (const transfer of this.#transfers()) if (transfer.deadline <= now) transfer.tick(now);
-    if (this.#request === null) return;
-    const { from, transfer, retryTimer } = this.#request;
-    if (transfer.receivedParts !== null) {
-      for (const part of transfer.receivedParts) {
+    for (const [source, request] of this.#requests) {
+      const { afterSeqs, transfer, retryTimer } = request;
+      if (transfer.progress > request.progress) request.progressAt = now;
+      request.progress = transfer.progress;
+      for (const part of transfer.takeParts()) {
         const segment = decodeSegmentPart(part, this.#view.members.length);
         if (segment !== null) this.#accept(segment); // If a segment is still missing, another member is asked.
       }
-      this.#endRequest();
-    } else if (retryTimer.fireIfDue(now)) {
-      const held = [...this.#heldSeqs];
-      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held });
+      if (!transfer.hasReceivedAll && retryTimer.fireIfDue(now)) {
+        this.#outbox.sendViewMessage(source, { type: "want", run: transfer.run, held: afterSeqs });
+      }
     }
   }
 
@@ -183,6 +182,46 @@ export class Flush {
 
   #holds(cut: readonly number[]): boolean {
     return cut.every((seq, p) => seq <= this.#heldSeqs[p]!);
+  }
+
+  /** Returns the source that was asked least recently, or null while one of them may still answer. */
+  #chooseSource(sources: readonly ProcessId[], roundTripMs: Millis, now: Millis): ProcessId | null {
+    const isAnswering = (source: ProcessId): boolean => {
+      const request = this.#requests.get(source);
+      return request !== undefined && !request.transfer.hasReceivedAll &&
+        now < request.progressAt + request.timeoutMs + 4 * roundTripMs;
+    };
+    if (sources.some(isAnswering)) return null;
+    const lastAttempt = (source: ProcessId): number => this.#requests.get(source)?.attempt ?? 0;
+    const otherSources = sources.filter((p) => p !== this.#self);
+    return otherSources.sort((p, q) => lastAttempt(p) - lastAttempt(q))[0] ?? null;
+  }
+
+  /** Opens a request, in place of the previous one to this source. */
+  #startRequest(source: ProcessId, afterSeqs: readonly number[], now: Millis): void {
+    const previous = this.#requests.get(source);
+    const timeoutMs = previous === undefined || previous.transfer.hasReceivedAll
+      ? SOURCE_TIMEOUT_MS
+      : Math.min(2 * previous.timeoutMs, MAX_ROUND_TRIP_MS);
+    const run = this.#nextRunNumber();
+    if (previous !== undefined) this.#outbox.close(previous.transfer.run);
+    this.#requests.set(source, {
+      attempt: this.#attemptCount,
+      afterSeqs,
+      transfer: this.#openTransfer(run, source, this.#self, null),
+      timeoutMs,
+      retryTimer: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
+      progress: 0,
+      progressAt: now,
+    });
+  }
+
+  /** Run numbers wrap around, so this skips those that are in use. */
+  #nextRunNumber(): number {
+    while (true) {
+      const run = transferRunNumber(this.#view, this.#self, ++this.#attemptCount);
+      if (this.findTransfer(run) === undefined) return run;
+    }
   }
 
   #accept(segment: Segment): void {
@@ -208,16 +247,12 @@ export class Flush {
   ): Transfer {
     const endpoints = [this.#view.members[provider]!, this.#view.members[receiver]!];
     const frameOutbox = this.#outbox.open(run, endpoints, parts === null ? 1 : 0);
-    return new Transfer(run, frameOutbox, this.#fragmentBytes, parts, true);
-  }
-
-  #endRequest(): void {
-    if (this.#request !== null) this.#outbox.close(this.#request.transfer.run);
-    this.#request = null;
+    const peer = parts === null ? provider : receiver;
+    return new Transfer(run, peer, frameOutbox, this.#fragmentBytes, parts, true);
   }
 
   #transfers(): Transfer[] {
-    const transfers = this.#request === null ? [] : [this.#request.transfer];
+    const transfers = Array.from(this.#requests.values(), ({ transfer }) => transfer);
     for (const transfer of this.#outgoingTransfers.values()) transfers.push(transfer);
     return transfers;
   }

@@ -1,7 +1,7 @@
 /** State transfer to joiners. The provider is the first member of the view that has the state. */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import type { Frame, FrameOutbox } from "../frame.ts";
+import type { FrameOutbox } from "../frame.ts";
 import { Transfer } from "./transfer.ts";
 import { decodeStateParts, encodeStateParts, type GroupState } from "./transfer_encoding.ts";
 import { type Member, transferRunNumber, type View } from "./view.ts";
@@ -44,10 +44,10 @@ export class StateTransfers {
     return this.#transfers.every(({ isComplete }) => isComplete);
   }
 
-  /** The state, once a joiner has received all of it; otherwise null. */
-  get receivedState(): GroupState | null {
-    const parts = this.#transfers[0]?.receivedParts ?? null;
-    return parts === null ? null : decodeStateParts(parts);
+  /** Returns null until a joiner has received the whole state, which it can take only once. */
+  takeState(): GroupState | null {
+    const [transfer] = this.#transfers;
+    return transfer?.hasReceivedAll ? decodeStateParts(transfer.takeParts()) : null;
   }
 
   get progress(): number {
@@ -61,9 +61,9 @@ export class StateTransfers {
     return deadline;
   }
 
-  /** Handles a frame. Returns undefined if no transfer has this run number. */
-  receive(run: number, frame: Frame, now: Millis): boolean | undefined {
-    return this.#transfers.find((transfer) => transfer.run === run)?.receive(frame, now);
+  /** Returns the transfer with this run number, if any. */
+  findTransfer(run: number): Transfer | undefined {
+    return this.#transfers.find((transfer) => transfer.run === run);
   }
 
   tick(now: Millis): void {
@@ -87,7 +87,9 @@ export class StateTransfers {
       const run = transferRunNumber(this.#view, p);
       const endpoints = [members[this.#provider]!, members[p]!];
       const frameOutbox = this.#channels.open(run, endpoints, state === null ? 1 : 0);
-      return new Transfer(run, frameOutbox, this.#fragmentBytes, state && encodeStateParts(state));
+      const peer = state === null ? this.#provider : p;
+      const parts = state && encodeStateParts(state);
+      return new Transfer(run, peer, frameOutbox, this.#fragmentBytes, parts);
     });
   }
 }

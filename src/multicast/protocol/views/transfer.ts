@@ -19,6 +19,8 @@ export class Transfer {
 
   /** The run number that tags the transfer's frames. */
   readonly run: number;
+  /** The other end's position in the view. */
+  readonly peer: ProcessId;
 
   /**
    * Creates the provider's end if `parts` is given, and otherwise the receiver's end. Parts are
@@ -29,12 +31,14 @@ export class Transfer {
    */
   constructor(
     run: number,
+    peer: ProcessId,
     frameOutbox: FrameOutbox,
     fragmentBytes: number,
     parts: Iterable<Uint8Array> | null,
     isReceiverReady = false,
   ) {
     this.run = run;
+    this.peer = peer;
     this.#parts = parts?.[Symbol.iterator]() ?? null;
     if (this.#parts !== null) this.#nextPart = this.#parts.next();
     const self = parts === null ? 1 : PROVIDER;
@@ -61,9 +65,14 @@ export class Transfer {
     return this.#process.areAllFinished;
   }
 
-  /** All parts, once they have arrived. Null until then, and always null at the provider. */
-  get receivedParts(): readonly Uint8Array[] | null {
-    return this.#parts === null && this.#process.isFinished ? this.#receivedParts : null;
+  /** Whether all parts have arrived. Always false at the provider. */
+  get hasReceivedAll(): boolean {
+    return this.#parts === null && this.#process.isFinished;
+  }
+
+  /** Returns the parts that have arrived since the last call. */
+  takeParts(): Uint8Array[] {
+    return this.#receivedParts.splice(0);
   }
 
   /** Grows with each new segment. On a slow, lossy link, a whole part can take minutes. */

@@ -22,6 +22,7 @@ import { RetryTimer } from "../../../base/backoff.ts";
 import { indicesWhere } from "../../../base/indices.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
+import type { SourcesOf } from "./flush.ts";
 import { hasSameCut, isQuorum, positionOf, type Successor, type View } from "./view.ts";
 import type { AcceptedProposal, FrozenPromise, ViewMessageBody } from "./view_messages.ts";
 import { hasBrokenLink } from "./view_proposal.ts";
@@ -46,11 +47,8 @@ export interface ViewChangeContext {
    * Returns a new proposal, given the promises of the reachable members; null if none is possible.
    */
   planProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null;
-  /**
-   * Returns whether this member has all segments up to the cut. If not, requests them from
-   * `sources`.
-   */
-  fetchUpToCut(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
+  /** Returns whether this member has all segments up to the cut. If not, requests them. */
+  fetchUpToCut(successor: Successor, sourcesOf: SourcesOf, now: Millis): boolean;
   /** Whether these survivors may continue as a minority, given that all other members are dead. */
   mayContinue(survivors: readonly ProcessId[]): boolean;
   /**
@@ -120,6 +118,8 @@ export class ViewChange {
    * one.
    */
   #newValueBallot = 0;
+  /** The members because of which this coordinator has replaced a proposal. */
+  readonly #formerSuspects = new Set<ProcessId>();
   readonly #acceptors = new Set<ProcessId>();
   readonly #retryTimer: RetryTimer;
 
@@ -247,7 +247,7 @@ export class ViewChange {
       this.isDecider = true;
       return;
     }
-    if (this.#isProposalOutdated) this.start();
+    this.#replaceOutdatedProposal();
     const isRetry = this.#retryTimer.dueAt > -Infinity;
     if (!this.#retryTimer.fireIfDue(now)) return;
     const body = this.#currentRequest();
@@ -273,13 +273,21 @@ export class ViewChange {
   }
 
   /**
-   * Whether this member's proposal can still be replaced, and includes a member that has since
-   * become unreachable.
+   * Starts a new ballot if this member's proposal can still be replaced, and includes a member that
+   * has since become unreachable. That counts only once for each member, or recurring false
+   * suspicions could prevent a decision. The next view can exclude a member that has really failed,
+   * provided that it has a majority.
    */
-  get #isProposalOutdated(): boolean {
+  #replaceOutdatedProposal(): void {
     const proposal = this.replaceableProposal;
-    return proposal !== null &&
-      this.#stayingMembers(proposal).some((p) => this.#detector.isUnreachable(p));
+    if (proposal === null) return;
+    const staying = this.#stayingMembers(proposal);
+    const suspects = staying.filter((p) => this.#detector.isUnreachable(p));
+    if (suspects.length === 0) return;
+    const hasMajority = 2 * suspects.length < staying.length;
+    if (hasMajority && suspects.every((p) => this.#formerSuspects.has(p))) return;
+    for (const p of suspects) this.#formerSuspects.add(p);
+    this.start();
   }
 
   #currentRequest(): ViewMessageBody {
@@ -334,7 +342,7 @@ export class ViewChange {
     if (this.#pendingProposal === null || this.decision !== null) return;
     const { from, ballot, successor } = this.#pendingProposal;
     if (this.isStale(ballot)) this.#pendingProposal = null;
-    else if (this.#context.fetchUpToCut(successor, [from], now)) {
+    else if (this.#context.fetchUpToCut(successor, () => [from], now)) {
       this.#accept(ballot, successor);
       this.#pendingProposal = null;
       this.#context.sendViewMessage(from, { type: "accept", ballot });
@@ -370,11 +378,8 @@ export class ViewChange {
     ) return;
     const successor = this.chooseProposal(this.#promises);
     if (successor === null) return;
-    // Prefer the members that have accepted the proposal, then those with the most segments.
-    const sources = [...this.#promises].sort(([, a], [, b]) =>
-      (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
-    ).map(([p]) => p);
-    if (!this.#context.fetchUpToCut(successor, sources, now)) return;
+    const sourcesOf = findSources(this.#promises, successor);
+    if (!this.#context.fetchUpToCut(successor, sourcesOf, now)) return;
     if (this.#highestAccepted(this.#promises) === null) this.#newValueBallot = this.#ownBallot;
     this.#proposal = successor;
     this.#accept(this.#ownBallot, successor);
@@ -441,6 +446,24 @@ export class ViewChange {
       () => this.#context.mayContinue(alive),
     );
   }
+}
+
+/**
+ * Finds the members whose promises show that they have a stream up to the cut. Those that have
+ * accepted a proposal come first, then those with the most segments.
+ */
+function findSources(
+  promises: ReadonlyMap<ProcessId, FrozenPromise>,
+  { cut }: Successor,
+): SourcesOf {
+  const ranked = [...promises].sort(([, a], [, b]) =>
+    (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
+  );
+  // An acceptor has fetched the segments up to its proposal's cut, which `held` doesn't count.
+  const lastSeq = ({ held, accepted }: FrozenPromise, p: ProcessId): number =>
+    Math.max(held[p]!, accepted?.successor.cut[p] ?? 0);
+  return (p) =>
+    ranked.filter(([, promise]) => lastSeq(promise, p) >= cut[p]!).map(([source]) => source);
 }
 
 /** Ballots are ordered by round, then by the coordinator's position. */

@@ -20,7 +20,7 @@ import type { SequencerPreference } from "../ordering/sequencer_choice.ts";
 import { Admissions } from "./admissions.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
 import { FailureDetector, MAX_ROUND_TRIP_MS, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
-import { Flush } from "./flush.ts";
+import { Flush, type SourcesOf } from "./flush.ts";
 import type { JoinRequests } from "./join_requests.ts";
 import { fitsView, hasStateProvider } from "./message_validity.ts";
 import { StateTransfers } from "./state_transfers.ts";
@@ -229,11 +229,11 @@ export class ViewProcess implements GroupOutbox {
         const { sequencer } = this;
         return successor && sequencer ? withFirstMember(successor, sequencer) : successor;
       },
-      fetchUpToCut: (successor, sources, fetchTime) => {
+      fetchUpToCut: (successor, sourcesOf, fetchTime) => {
         // In Lamport order all staying members already have the segments up to the cut, so a
         // leaving coordinator needn't fetch them.
         const needsCut = !this.#isCutHeldByAll || this.#stayingMembers(successor).includes(self);
-        return !needsCut || this.#fetchUpToCut(successor, sources, fetchTime);
+        return !needsCut || this.#fetchUpToCut(successor, sourcesOf, fetchTime);
       },
       mayContinue: (survivors) => mayContinue(this.#describeMinority(survivors)),
       isLarge,
@@ -505,7 +505,11 @@ export class ViewProcess implements GroupOutbox {
       return true;
     }
     this.#membershipDueAt = -Infinity;
-    return this.#transfers.receive(run, frame, now) ?? this.#flush?.receive(run, frame, now);
+    const transfer = this.#transfers.findTransfer(run) ?? this.#flush?.findTransfer(run);
+    if (transfer === undefined) return undefined;
+    // On a slow link, the member's other datagrams are queued behind the transfer.
+    this.#detector.recordHeartbeat(transfer.peer, now);
+    return transfer.receive(frame, now);
   }
 
   /** Reports that a member seems to have crashed. */
@@ -536,7 +540,7 @@ export class ViewProcess implements GroupOutbox {
   /** Returns the transferred state once it is complete; otherwise null. */
   takeState(): GroupState | null {
     if (this.hasState || this.frozenAt < Infinity) return null;
-    return this.#transfers.receivedState;
+    return this.#transfers.takeState();
   }
 
   /** Starts delivery from the transferred state. The buffered messages are delivered first. */
@@ -637,7 +641,8 @@ export class ViewProcess implements GroupOutbox {
       // members as sources.
       const alive = staying.filter((p) => !this.#detector.hasCrashed(p));
       const liveAnnouncers = this.#announcers.filter((p) => alive.includes(p));
-      return this.#fetchUpToCut(successor, [...new Set([...liveAnnouncers, ...alive])], now);
+      const sources = [...new Set([...liveAnnouncers, ...alive])];
+      return this.#fetchUpToCut(successor, () => sources, now);
     }
     // Stay until a member of the next view has the decision. If this member left immediately and
     // its announcement were lost, too few members might remain to learn the decision.
@@ -646,8 +651,8 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Returns whether this member has all segments up to the cut. If not, requests them. */
-  #fetchUpToCut({ cut }: Successor, sources: readonly ProcessId[], now: Millis): boolean {
-    return this.#flush === null || this.#flush.fetchUpToCut(cut, sources, this.roundTripMs, now);
+  #fetchUpToCut({ cut }: Successor, sourcesOf: SourcesOf, now: Millis): boolean {
+    return this.#flush === null || this.#flush.fetchUpToCut(cut, sourcesOf, this.roundTripMs, now);
   }
 
   get #canReachQuorum(): boolean {

@@ -145,7 +145,7 @@ export class World {
   readonly #random = new Random(7);
   /** Decide whether a datagram arrives, and how long it takes. */
   filter: MessageFilter = () => true;
-  delayOf: (from: Peer, to: Peer) => Millis = () => this.#random.between(1, 2);
+  delayOf: (from: Peer, to: Peer, sizeBytes: number) => Millis = () => this.#random.between(1, 2);
   /** Returns the option `sequencer` of the process that is being added. */
   preferenceOf: (id: number) => string | undefined = () => undefined;
   /** The limits of the processes that are added from now on. */
@@ -213,7 +213,7 @@ export class World {
   send(from: Peer, port: number, bytes: Uint8Array, message: ViewMessage | null = null): void {
     const to = this.peers.findLast((peer) => peer.port === port && peer.isAlive);
     if (to === undefined || !this.filter(from, to, message)) return;
-    this.#queue.push(this.now + this.delayOf(from, to), { to, bytes });
+    this.#queue.push(this.now + this.delayOf(from, to, bytes.length), { to, bytes });
   }
 
   /** Runs until `condition` holds. Returns false if `limitMs` pass first. */
