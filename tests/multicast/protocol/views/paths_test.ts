@@ -5,6 +5,7 @@ import { ORDERS } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
 import { isSampled, longTest } from "../../../effort.ts";
 import { World } from "./members_world.ts";
+import { Scene } from "./scene.ts";
 
 for (const size of [3, 5, 9]) {
   for (const sendOnlyId of [0, size - 1]) {
@@ -109,3 +110,13 @@ longTest(
     assert.deepEqual(world.peers[0]!.log, world.peers[3]!.log);
   },
 );
+
+Deno.test("a sender whose window is closed by a broken link starts a view change", () => {
+  // c doesn't monitor d, and needs nothing from it but acknowledgements.
+  const scene = new Scene(5, "fifo", { limits: { sharedBufferBytes: 1024 } });
+  const [a, , c, d] = scene.peers;
+  scene.drop({ from: d, to: c });
+  c.remainingCount = 100;
+  scene.waitUntil(() => a.log.length === 100);
+  assert.ok(a.group.view!.number > 1);
+});
