@@ -178,7 +178,7 @@ Deno.test("a machine that moves with its state file counts towards the earlier l
   assert.equal(machines.served(), "bx");
 });
 
-Deno.test("a machine doesn't count for the namesake that has replaced it", () => {
+Deno.test("a machine doesn't count for the one that has replaced it under its name", () => {
   const machines = Machines.running("abc");
   machines.kill("a");
   machines.boot("xbc", "a@x bc");
@@ -189,7 +189,7 @@ Deno.test("a machine doesn't count for the namesake that has replaced it", () =>
   assert.equal(machines.served(), "cx");
 });
 
-Deno.test("a machine doesn't count for its namesake after it has moved, either", () => {
+Deno.test("a machine doesn't count for the machine that has its name after it has moved, either", () => {
   const machines = Machines.running("abc");
   machines.moveDisk("a", "y");
   machines.boot("xbc", "a@x bc");
