@@ -5,7 +5,11 @@ import { readRingDiagram, ringDiagram } from "../../scripts/ring_diagram.ts";
 import { EXIT_BUSY, EXIT_LOST, EXIT_TIMEOUT } from "../../src/token_ring/cli/run_tokenring_lock.ts";
 import { TOKENRING_COMMANDS } from "../../src/token_ring/cli/tokenring_session.ts";
 import { RING_STATES } from "../../src/token_ring/cli/tokenring_states.ts";
-import { DEFAULT_LEASE_MS, MAX_NODES } from "../../src/token_ring/protocol/messages.ts";
+import {
+  DEFAULT_LEASE_MS,
+  LOOPBACK_LEASE_MS,
+  MAX_NODES,
+} from "../../src/token_ring/protocol/messages.ts";
 import { numbersBeside } from "./page.ts";
 
 Deno.test("docs/tokenring.md: the picture of the states is that of the program", () => {
@@ -27,5 +31,6 @@ Deno.test("the ring's pages: commands, exit codes and limits are those of the pr
   assert.deepEqual(numbersBeside(lockPage, /\|.* lock was lost/), [EXIT_LOST]);
   assert.deepEqual(numbersBeside(lockPage, /\|.* `--timeout` expired/), [EXIT_TIMEOUT]);
   assert.deepEqual(numbersBeside(page, /List the nodes/), [MAX_NODES]);
-  assert.equal(numbersBeside(lockPage, /`--lease \S+` \(default\)/)[0], DEFAULT_LEASE_MS);
+  const leases = numbersBeside(lockPage, /default `--lease`/);
+  assert.deepEqual(leases, [DEFAULT_LEASE_MS, LOOPBACK_LEASE_MS]);
 });

@@ -84,6 +84,11 @@ export class LeaseLayer {
     this.#heartbeats.makeDue(now);
   }
 
+  /** Called while the owner requests no lease, so that a late reply doesn't start a command. */
+  stopRenewing(): void {
+    this.#heartbeats.stopRenewing();
+  }
+
   /** Grants the lock if that is the ring's next step, and sends heartbeats as they are due. */
   grantAndRenew(step: RingStep, now: Millis): void {
     const { needsToken } = this.#ring;

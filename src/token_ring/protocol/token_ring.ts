@@ -358,6 +358,7 @@ export class TokenRing {
 
   #runOwner(now: Millis): void {
     if (this.#transport.reviseView(now)) this.#leases.makeHeartbeatDue(now);
+    if (this.#transport.isSteppingDown) this.#leases.stopRenewing();
     const hop = this.#transport.isSteppingDown ? this.#transport.stepDown(now) : this.#step(now);
     if (hop === null) {
       if (!this.#transport.isSteppingDown) this.#elections.resetTimer(now);
