@@ -5,7 +5,7 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
   bugs: RING_BUGS,
   swarm: {
     line: "--swarm",
-    seeds: [14, 15, 16],
+    seeds: [89, 90, 91],
     happens: ["lost", "duplicated", "cut", "crashed", "paused", "left", "grants"],
   },
   caught: "no-lease",

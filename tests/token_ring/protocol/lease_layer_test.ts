@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
 import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
 import { FENCE_BLOCK } from "../../../src/token_ring/protocol/fencing.ts";
 import { LeaseLayer } from "../../../src/token_ring/protocol/lease_layer.ts";
-import type { Token } from "../../../src/token_ring/protocol/messages.ts";
+import type { Heartbeat, Token } from "../../../src/token_ring/protocol/messages.ts";
 import { computeRingTiming, safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { TokenPassing } from "../../../src/token_ring/protocol/token_passing.ts";
+import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { TokenTransport } from "../../../src/token_ring/protocol/token_transport.ts";
 import { ringContext } from "./ring_context.ts";
 
@@ -100,4 +102,29 @@ Deno.test("the next block of fencing numbers needs support that names its limit"
   support(1, 2 * FENCE_BLOCK);
   advance(1);
   assert.deepEqual(outputs, [["granted", 7, FENCE_BLOCK + 1, 1 + SPAN_MS]]);
+});
+
+Deno.test("a reply from before the loss of the quorum starts no command", () => {
+  const requests: Heartbeat[] = [];
+  const fences: number[] = [];
+  const ignore = () => {};
+  const outbox = {
+    send: (_to, message) => message.type === "renew" && message.isLease && requests.push(message),
+    granted: (_request, fence) => fences.push(fence),
+    extended: ignore,
+    quorumChanged: ignore,
+    storeFenceLimit: ignore,
+    tokenArrived: ignore,
+    viewChanged: ignore,
+  } as never;
+  const ring = new TokenRing(ringContext(LEASE_MS), outbox, new Random(1), 0);
+  const view = { number: 1, members: [{ node: 0, incarnation: 1, next: null }] };
+  ring.lock(7, 0);
+  ring.receive(1, { type: "token", toIncarnation: 1, token: { ...TOKEN, view } }, 0);
+  let now = 0;
+  while (ring.status.hasQuorum !== false) ring.tick(now = ring.deadline);
+  ring.receive(1, { ...requests.at(-1)!, type: "support" }, now + 300);
+  assert.deepEqual(fences, []);
+  ring.receive(1, { ...requests.at(-1)!, type: "support" }, now + 301);
+  assert.deepEqual(fences, [9]);
 });
