@@ -79,15 +79,16 @@ export const command: Command<ChatOptions> = {
     "missing. With --manager, the members register with a group manager: the first one starts " +
     "alone, and others can join and leave at any time.",
     "Each line that you type is sent to everyone, except for commands: /start and /stop " +
-    "generating lines, /who, /help and /quit. To start a line with /, type //.",
+    "generating lines, /who, /new, /help and /quit. To start a line with /, type //.",
     "The chat continues while a majority of members can reach each other. A member that has " +
     "crashed or is unreachable is removed, and can rejoin at any time. New members see the most " +
-    "recent lines.",
+    "recent lines. Without a majority, or while earlier members may still be chatting, you wait; " +
+    "if they are gone for good, /new starts the chat without them.",
     "/quit, Ctrl-C, and Ctrl-D in a terminal leave the chat. When a script's input ends, the " +
     "process stays in the chat and prints the others' lines until a signal stops it. A script " +
     "can also end with /quit; if it has sent anything, /quit waits for the chat to start.",
     "Without a terminal, stdout has lines of NAME: TEXT, with control characters escaped, and " +
-    "stderr has the notices. With --json, stdout has the events listening, waiting, unanswered, " +
+    "stderr has the notices. With --json, stdout has the events listening, waiting, " +
     "view, deliver, earlier, silent, heard, blocked, outside, who, generating, trace, warning and " +
     "undelivered. 'undelivered' means that no other member has seen your final lines; the exit " +
     "code is then 1.",
@@ -107,7 +108,7 @@ export const command: Command<ChatOptions> = {
       "Everyone sees every line in the same order, including their own. The machines file has a " +
       "line of NAME HOST:PORT for each member, and the chat starts when all of them are running.",
       "Each line that you type is sent to everyone, except for the commands /start and /stop " +
-      "(generating lines), /who, /help and /quit.",
+      "(generating lines), /who, /new, /help and /quit.",
     ],
     options: ["NAME", "--machines", "--manager", "--generate", "--link", "--trace"],
   },

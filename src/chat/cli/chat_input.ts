@@ -9,6 +9,7 @@ interface CommandTarget {
   readonly output: ChatOutput;
   setGenerating(isOn: boolean): void;
   listMembers(): void;
+  startWithoutUnreachable(): Promise<void>;
   end(): void;
 }
 
@@ -22,6 +23,10 @@ export const CHAT_COMMANDS: SessionCommands<CommandTarget> = new SessionCommands
   who: {
     description: "list the members, and how far away they are",
     run: (session) => session.listMembers(),
+  },
+  new: {
+    description: "stop waiting, and chat without those who are gone for good",
+    run: (session) => session.startWithoutUnreachable(),
   },
   help: { description: "list these commands", run: ({ output }) => output.help(CHAT_COMMANDS) },
   quit: { description: "leave the chat and exit", run: (session) => session.end() },

@@ -7,6 +7,7 @@ import type { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { formatRate } from "../../cli/values/quantities.ts";
 import type {
+  AwaitedMembers,
   FormerMember,
   MemberStatus,
 } from "../../multicast/protocol/discovery/named_group_events.ts";
@@ -21,6 +22,9 @@ const TIME_COLUMNS = 9;
  */
 const WAITING_THROTTLE_MS = 1000;
 
+/** After this long, a user who waits for unreachable members is told how to stop waiting. */
+const HINT_DELAY_MS = 5000;
+
 /** Prints chat lines as results and all other events as notices. */
 export class ChatOutput extends SessionOutput implements Disposable {
   /** Whether the notice "You are in the chat" has been printed or suppressed. */
@@ -29,6 +33,9 @@ export class ChatOutput extends SessionOutput implements Disposable {
   #missingNames: readonly string[] = [];
   #lastMissingNotice = "";
   #missingNoticeTimer: ReturnType<typeof setTimeout> | undefined;
+  #unreachableNames: readonly string[] = [];
+  /** Stays set after it has fired, so that each wait has one hint. */
+  #hintTimer: ReturnType<typeof setTimeout> | undefined;
 
   report(event: ChatEvent): void {
     switch (event.type) {
@@ -39,12 +46,8 @@ export class ChatOutput extends SessionOutput implements Disposable {
       }
       case "waiting":
         this.event({ event: "waiting", for: event.names });
+        this.#scheduleHint(event);
         return this.#reportMissing(event.names);
-      case "unanswered":
-        this.event({ event: "unanswered", names: event.names });
-        return this.notice(
-          `No answer from ${nameList(event.names)}: gone, or behind a firewall?`,
-        );
       case "view":
         return this.#reportView(event);
       case "deliver": {
@@ -66,6 +69,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
         return this.event({ event: event.type, name: event.name });
       case "blocked":
         this.event({ event: "blocked", for: event.names });
+        this.#scheduleHint(event);
         if (event.names.length > 0) {
           const otherNames = nameList(event.names);
           this.notice(`You are cut off from ${otherNames}; your lines are kept, and sent later`);
@@ -104,6 +108,23 @@ export class ChatOutput extends SessionOutput implements Disposable {
     this.printWarning(`${subject} not delivered to any other member`);
   }
 
+  /** Prints the reply to `/new`. */
+  reportRemoval(names: readonly string[]): void {
+    this.printReply(
+      names.length === 0
+        ? "You aren't waiting for anybody who is unreachable"
+        : `Giving up on ${this.#listAwaited(names)}`,
+    );
+  }
+
+  /** Reports the members that `/new` hasn't removed. */
+  reportSpared(names: readonly string[]): void {
+    if (names.length === 0) return;
+    const reason = `the manager still hears from ${nameList(names)}, so a new chat would be a ` +
+      "second one; check the firewalls between you";
+    this.report({ type: "warning", reason });
+  }
+
   /** Prints the reply to a command. A terminal shows it even with `--quiet`. */
   printReply(text: string): void {
     if (this.interactive) this.terminal.result(this.#withMarker(this.terminal.dim("* "), text));
@@ -140,9 +161,30 @@ export class ChatOutput extends SessionOutput implements Disposable {
     this.printReply("Everything else is sent to everyone; to start a line with /, type //");
   }
 
-  /** Cancels the pending notice. */
+  /** Cancels the pending notices. */
   [Symbol.dispose](): void {
     clearTimeout(this.#missingNoticeTimer);
+    clearTimeout(this.#hintTimer);
+  }
+
+  #scheduleHint({ names, reason }: AwaitedMembers): void {
+    this.#unreachableNames = names;
+    if (names.length === 0 || reason === "admission") {
+      clearTimeout(this.#hintTimer);
+      this.#hintTimer = undefined;
+      return;
+    }
+    this.#hintTimer ??= setTimeout(() => {
+      this.notice(
+        `Can't reach ${this.#listAwaited(this.#unreachableNames)}; if they are gone for good, ` +
+          "type /new to chat without them",
+      );
+    }, HINT_DELAY_MS);
+  }
+
+  #listAwaited(names: readonly string[]): string {
+    const note = names.includes(this.self) ? ` (an earlier ${this.self})` : "";
+    return nameList(names) + note;
   }
 
   #withMarker(marker: string, text: string): string {
@@ -165,7 +207,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
       this.#missingNoticeTimer = undefined;
       if (this.#missingNames !== names) this.#reportMissing(this.#missingNames);
     }, WAITING_THROTTLE_MS);
-    const notice = `Waiting for ${nameList(names)}`;
+    const notice = `Waiting for ${this.#listAwaited(names)}`;
     if (names.length === 0 || notice === this.#lastMissingNotice) return;
     this.#lastMissingNotice = notice;
     this.notice(notice);
@@ -177,6 +219,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
     clearTimeout(this.#missingNoticeTimer);
     this.#missingNoticeTimer = undefined;
     this.#lastMissingNotice = "";
+    this.#scheduleHint({ names: [] });
     this.colors.assign(members);
     const wasSeen = (name: string) => this.#seenMembers.has(name);
     if (this.#hasAnnouncedJoin) {

@@ -7,7 +7,10 @@ import { CHAT_COMMANDS, parseChatInput } from "./chat_input.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
 /** The part of a chat member that a session uses. */
-export type ChatMember = Pick<ChatHost, "sendLine" | "memberStatuses" | "inFlight">;
+export type ChatMember = Pick<
+  ChatHost,
+  "sendLine" | "memberStatuses" | "inFlight" | "unreachableNames" | "removeUnreachable"
+>;
 
 /** The maximum length of a line, in UTF-8 bytes. */
 const MAX_LINE_BYTES = 65_536;
@@ -73,7 +76,7 @@ export class ChatSession {
   }
 
   handleEvent(event: ChatEvent): void {
-    if (event.type === "warning" && event.isNameTaken) {
+    if (event.type === "failed" || (event.type === "warning" && event.isNameTaken)) {
       this.#rejectionReason = event.reason;
       return this.end();
     }
@@ -126,6 +129,12 @@ export class ChatSession {
 
   listMembers(): void {
     this.output.printMembers(this.#member?.memberStatuses ?? []);
+  }
+
+  async startWithoutUnreachable(): Promise<void> {
+    const names = this.#member?.unreachableNames ?? [];
+    this.output.reportRemoval(names);
+    if (names.length > 0) this.output.reportSpared(await this.#member!.removeUnreachable());
   }
 
   /** Ends the session, like `/quit`. */

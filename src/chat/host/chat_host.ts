@@ -60,7 +60,10 @@ export class ChatHost {
     const { onEvent, onTrace, ...hostOptions } = options;
     await NamedGroupHost.open({
       ...hostOptions,
+      noun: "chat",
       order: "lamport",
+      // Earlier releases lack this setting. A manager doesn't list them among its chat's members.
+      sharedSettings: options.group.kind === "manager" ? ["chat"] : [],
       makeGroup: (context, network, now) =>
         new ChatGroup({ ...context, codec: chatCodec, onTrace }, { ...network, onEvent }, now),
       onListening: (address, udp) => onEvent({ type: "listening", address, udp }),
@@ -114,6 +117,16 @@ export class ChatHost {
   sendLine(text: string): void {
     if (this.#host.isClosed) throw new Error("A member that has left can't send lines");
     this.#host.act((group) => group.sendLine(text));
+  }
+
+  /** The names of the processes that this member waits for and can't reach. */
+  get unreachableNames(): readonly string[] {
+    return this.#host.group.unreachableNames(performance.now());
+  }
+
+  /** See {@linkcode NamedGroupHost.removeUnreachable}. */
+  removeUnreachable(): Promise<readonly string[]> {
+    return this.#host.removeUnreachable();
   }
 
   /** See {@linkcode NamedGroupHost.leave}. */

@@ -28,6 +28,9 @@ const MAX_EARLIER_LINES = 30;
 
 const MAX_QUEUED_LINES = 1000;
 
+const SPLIT_REASON = "a second chat was started while this one was running, and has replaced it; " +
+  "run the command again to join that chat";
+
 export interface ChatGroupOptions extends
   Pick<
     NamedGroupOptions,
@@ -51,7 +54,6 @@ export class ChatGroup extends NamedGroup {
         ...options,
         noun: "chat",
         order: "lamport",
-        preventsSplitBrain: false, // Nothing is lost if two chats merge.
         stateTimeoutMs: STATE_TIMEOUT_MS,
         maxQueuedMessages: MAX_QUEUED_LINES,
       },
@@ -78,15 +80,12 @@ class ChatApplication implements Application {
   readonly #selfId: number;
   readonly #codec: ChatCodec;
   readonly #outbox: Pick<ChatOutbox, "onEvent">;
-  readonly #transcript = new Transcript();
+  #transcript = new Transcript();
   #hasJoined = false;
+  /** Whether the user has seen lines that the chat lacks. If so, no more are shown. */
+  #hasConflict = false;
   /** The events for missed lines, which are held back until the view has been reported. */
   #missedEvents: readonly ChatGroupEvent[] = [];
-
-  /**
-   * Two chats can always merge: members resend their lines, and nothing depends on the transcript.
-   */
-  readonly hasHistory = false;
 
   constructor(selfId: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "onEvent">) {
     this.#selfId = selfId;
@@ -94,11 +93,17 @@ class ChatApplication implements Application {
     this.#outbox = outbox;
   }
 
+  get hasHistory(): boolean {
+    return this.#transcript.state.counts.size > 0;
+  }
+
   deliver({ id, name }: Member, payload: Uint8Array): number {
     const line = this.#codec.decodeLine(payload);
     if (line === null) return 0;
     const sentLine = { ...line, sender: id, name };
-    if (this.#transcript.append(sentLine)) this.#outbox.onEvent(toLineEvent("deliver", sentLine));
+    if (this.#transcript.append(sentLine) && !this.#hasConflict) {
+      this.#outbox.onEvent(toLineEvent("deliver", sentLine));
+    }
     return line.seq;
   }
 
@@ -110,25 +115,30 @@ class ChatApplication implements Application {
     const state = this.#codec.decodeState(bytes);
     if (state === null) return null;
     const ownMessageCount = state.counts.get(this.#selfId) ?? 0;
-    const toResend = this.#transcript.linesAfter(this.#selfId, ownMessageCount)
-      .map((line) => this.#codec.encodeLine(line));
+    if (!this.#transcript.isPrefixOf(state)) {
+      this.#hasConflict = true;
+      this.#transcript = new Transcript();
+      this.#transcript.restore(state); // A joiner may need it before this process has left.
+      return { ownMessageCount, conflict: SPLIT_REASON };
+    }
     const { lines, lostCount } = this.#transcript.restore(state);
     if (!this.#hasJoined) {
       this.#missedEvents = lines.slice(-MAX_EARLIER_LINES).map((line) =>
         toLineEvent("earlier", line)
       );
-      return { ownMessageCount, toResend };
+      return { ownMessageCount };
     }
     const reason = `${lostCount} lines that you missed are no longer available`;
     this.#missedEvents = [
       ...lostCount === 0 ? [] : [{ type: "warning", reason } as const],
       ...lines.map((line) => toLineEvent("deliver", line)),
     ];
-    return { ownMessageCount, toResend };
+    return { ownMessageCount };
   }
 
-  describeUnmerged(): never {
-    throw new Error("A chat has no history");
+  describeUnmerged(): string {
+    this.#hasConflict = true;
+    return SPLIT_REASON;
   }
 
   onEvent(event: NamedGroupEvent): void {
@@ -182,16 +192,23 @@ class Transcript {
     return true;
   }
 
-  /** Returns the sender's retained lines whose sequence numbers are greater than `afterSeq`. */
-  linesAfter(sender: number, afterSeq: number): readonly SentLine[] {
-    return this.#lines.filter((line) => line.sender === sender && line.seq > afterSeq);
+  /** Whether the state continues this transcript, as far as both have retained their lines. */
+  isPrefixOf({ lines, counts }: ChatState): boolean {
+    for (const [sender, count] of this.#deliveredCounts) {
+      if (count > (counts.get(sender) ?? 0)) return false;
+    }
+    const knownCount = lines.filter(({ sender, seq }) => seq <= this.deliveredCount(sender)).length;
+    const lastKnown = lines[knownCount - 1];
+    const last = this.#lines.at(-1);
+    return lastKnown === undefined ||
+      (lastKnown.sender === last?.sender && lastKnown.seq === last.seq);
   }
 
   get state(): ChatState {
     return { lines: this.#lines, counts: this.#deliveredCounts };
   }
 
-  /** Merges a transferred state, and returns the lines that were new. */
+  /** Catches up with a transferred state, and returns the lines that were new. */
   restore({ lines, counts }: ChatState): MissedLines {
     let missedCount = 0;
     for (const [sender, sentCount] of counts) {

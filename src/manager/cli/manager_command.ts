@@ -27,12 +27,12 @@ const parser = merge(
     state: maybe(
       "--state",
       file(),
-      "The file that stores the possible members of each group of programs (default: under " +
+      "The file that stores the possible members of the chat and of each group (default: under " +
         "$XDG_STATE_HOME or ~/.local/state; none with port 0)",
     ),
     fresh: toggle(
       ["--fresh"],
-      "Forget the stored groups of programs. If one is still running and can't reach the " +
+      "Forget the stored chat and groups. If one is still running and can't reach the " +
         "manager, a second group with its name may start",
     ),
   }),
@@ -46,7 +46,7 @@ export const command: Command<ManagerOptions> = {
   description: [
     "Runs the group manager, a TCP registry where peers register and look up the other peers. A " +
     "peer that dies is removed from the list shortly afterwards.",
-    "A member of a group of programs stays listed as long as it may be alive, even across a " +
+    "A member of a chat or a group stays listed as long as it may be alive, even across a " +
     "restart of the manager. This prevents a second group with the same name from starting.",
   ],
   parser,

@@ -14,7 +14,7 @@ export const MANAGER_METRICS: Metrics<ManagerStats> = {
     ({ changes }) => Object.entries(changes),
   ),
   mpcomm_manager_lost: gauge(
-    "Members of groups of programs that are silent, but may be alive",
+    "Members of chats and groups that are silent, but may be alive",
     ({ lostCount }) => lostCount,
   ),
   mpcomm_manager_state_unsaved: gauge(

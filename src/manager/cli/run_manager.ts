@@ -61,7 +61,7 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
     const { lostCount } = manager.stats;
     if (lostCount > 0) {
       terminal.print(
-        `Members of groups of programs that may still be alive: ${lostCount}; run 'mpcomm ` +
+        `Members of chats and groups that may still be alive: ${lostCount}; run 'mpcomm ` +
           "manager list' to see them",
       );
     }

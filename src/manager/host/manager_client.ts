@@ -13,7 +13,7 @@ import {
   findAddressConflict,
   needsAddressCheck,
 } from "../protocol/address_conflict.ts";
-import { parseGroupName } from "../protocol/group_record.ts";
+import { CHAT_GROUP, groupOf, parseGroupName, qualifyName } from "../protocol/group_record.ts";
 import {
   haveAllRegistered,
   LeaseHolder,
@@ -175,7 +175,7 @@ export async function fetchMemberList(
 }
 
 /**
- * Returns the lost members of all program groups in the manager's list.
+ * Returns the lost members of the chat and of all program groups in the manager's list.
  *
  * @throws {Error} like {@linkcode sendManagerRequest}.
  */
@@ -185,13 +185,13 @@ export async function listLostGroupMembers(
 ): Promise<readonly LostMember[]> {
   const fullList = await fetchMemberList(manager, options);
   const groupNames = [...fullList.members, ...fullList.lost].flatMap(({ name }) =>
-    parseGroupName(name) ?? []
+    parseGroupName(name) ?? CHAT_GROUP
   );
   const lostMembers: LostMember[] = [];
   for (const group of new Set(groupNames)) {
     // Superseded members are listed only when the request names their group.
     const { lost } = await fetchMemberList(manager, { ...options, group });
-    lostMembers.push(...lost.filter(({ name }) => parseGroupName(name) === group));
+    lostMembers.push(...lost.filter((member) => groupOf(member) === group));
   }
   return lostMembers;
 }
@@ -231,7 +231,7 @@ export async function forgetMember(
   name: string,
   options: RequestOptions = {},
 ): Promise<ForgetOutcome | "unsupported"> {
-  const qualifiedName = `${group}/${name}`;
+  const qualifiedName = qualifyName(group, name);
   const startedAt = performance.now();
   for (;;) {
     const waitedMs = performance.now() - startedAt;

@@ -10,7 +10,7 @@ import {
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { listenTcp, type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
-import { parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
+import { CHAT_GROUP, groupOf, parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
 import {
   grantLease,
   type LeaseIssuer,
@@ -233,9 +233,8 @@ export class ManagerServer {
     }
     // Renewals are frequent and rarely change anything, so look for changes only in the member's
     // own group.
-    const group = parseGroupName(request.name);
-    const serializeGroup = () =>
-      JSON.stringify(group === null ? null : this.#registry.storedGroup(group));
+    const group = parseGroupName(request.name) ?? CHAT_GROUP;
+    const serializeGroup = () => JSON.stringify(this.#registry.storedGroup(group));
     const previousState = serializeGroup();
     const reply = this.#handleRequest(request, source);
     if (request.type === "register" || this.#hasSaveFailed || serializeGroup() !== previousState) {
@@ -281,7 +280,7 @@ export class ManagerServer {
   }
 
   #listGroup(group: string, source: RequestSource, now: number): ManagerReply {
-    const leaseHolders = this.members().filter(({ name }) => parseGroupName(name) === group);
+    const leaseHolders = this.members().filter((member) => groupOf(member) === group);
     const lost = this.#registry.listLost(group, now).map((process) => lostMember(process, "lost"));
     const members = leaseHolders.slice(0, MAX_GROUP_LIST_LENGTH);
     return {

@@ -109,7 +109,7 @@ export class ManagerStateFile implements GroupStore {
     } catch (error) {
       if (!this.#isFailing) {
         onWarning(
-          `${(error as Error).message}; if this manager is restarted, a group of programs may be ` +
+          `${(error as Error).message}; if this manager is restarted, a chat or a group may be ` +
             `started twice. ${remedy}`,
         );
       }

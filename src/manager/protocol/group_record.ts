@@ -1,6 +1,6 @@
 /**
  * The manager's record of the program groups with one name: the processes that may still be alive.
- * A program group is a group of `mpcomm member` processes.
+ * A program group is a group of `mpcomm member` processes. The chat has such a record too.
  *
  * A process bootstraps a group only if the manager lists no other process that may be in a group of
  * that name. So silence alone never removes a process from this record. A process is removed only
@@ -24,7 +24,7 @@ import { assert } from "../../base/assert.ts";
 
 /** A process that may be in a group. */
 export interface RecordedProcess {
-  /** `GROUP/NAME`. */
+  /** `GROUP/NAME`, or a chat member's name. */
   readonly name: string;
   readonly udp: Address;
   /**
@@ -256,6 +256,19 @@ export class GroupRecord {
 export function parseGroupName(name: string): string | null {
   const slashIndex = name.indexOf("/");
   return slashIndex <= 0 ? null : name.slice(0, slashIndex);
+}
+
+/** The group name of the manager's chat. No program group can have it. */
+export const CHAT_GROUP = "/";
+
+/** Returns the group whose record lists this process; null for a peer, which has no member ID. */
+export function groupOf({ name, id }: Pick<RecordedProcess, "name" | "id">): string | null {
+  return parseGroupName(name) ?? (id === undefined ? null : CHAT_GROUP);
+}
+
+/** Returns the name under which the manager lists a member of this group. */
+export function qualifyName(group: string, name: string): string {
+  return group === CHAT_GROUP ? name : `${group}/${name}`;
 }
 
 /** Compares two processes by name and ID, or by name and address if either process has no ID. */

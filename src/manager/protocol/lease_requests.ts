@@ -1,7 +1,7 @@
 /** The requests with which a process obtains, renews and releases its lease, and their replies. */
 
 import type { Millis } from "../../base/process.ts";
-import { parseGroupName, type ReportedView } from "./group_record.ts";
+import { groupOf, type ReportedView } from "./group_record.ts";
 import type { Registrant, Registry } from "./registry.ts";
 
 /** The sender of a request. The manager records its view even if its lease is invalid. */
@@ -59,7 +59,7 @@ export function grantLease<R extends Registrant>(
   lease: string,
   now: Millis,
 ): LeaseGrant | "full" {
-  const group = parseGroupName(registrant.name);
+  const group = groupOf(registrant);
   const existenceField = group === null ? {} : { hasExisted: registry.hasExisted(group) };
   const replacedMembers = registry.register(registrant, lease, now);
   if (replacedMembers === "full") return "full";

@@ -13,7 +13,7 @@
  *   replaced, they would evict each other forever. So an entry remembers the leases that it
  *   replaced, and their owners get the reply `replaced` instead of being asked to register again.
  *
- * A member of a program group, named `GROUP/NAME`, may be alive without a lease. In that case, a
+ * A member of a program group, named `GROUP/NAME`, or of the chat may be alive without a lease. In that case, a
  * second group of that name must not start. A {@linkcode GroupRecord} for each group name lists
  * such processes as lost.
  *
@@ -25,6 +25,8 @@ import { type Address, isPrivate } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import {
+  CHAT_GROUP,
+  groupOf,
   GroupRecord,
   hasTakenAddress,
   isSameAddress,
@@ -131,7 +133,7 @@ export class Registry<R extends Registrant> {
    * address.
    */
   readonly #entries = new Map<string, Entry<R>>();
-  /** Peers and chat members whose lease has expired, by name, oldest first. */
+  /** Peers whose lease has expired, by name, oldest first. */
   readonly #expiredByName = new Map<string, R>();
   /** By group name, oldest first; at most `maxMembers`. */
   readonly #groups = new Map<string, GroupRecord>();
@@ -160,12 +162,12 @@ export class Registry<R extends Registrant> {
       isConflicting(entry.registrant, registrant)
     );
     if (this.#entries.size - conflictingEntries.length >= this.#maxMembers) return "full";
-    const record = this.#findOrCreateRecord(registrant.name);
+    const record = this.#findOrCreateRecord(registrant);
     if (record === "full") return "full";
 
-    for (const { registrant: { name } } of conflictingEntries) {
-      this.#entries.delete(name);
-      this.#findRecord(name)?.expireLease(name);
+    for (const { registrant: replaced } of conflictingEntries) {
+      this.#entries.delete(replaced.name);
+      this.#findRecord(replaced)?.expireLease(replaced.name);
     }
     for (const expired of this.#expiredByName.values()) {
       if (isConflicting(expired, registrant)) this.#expiredByName.delete(expired.name);
@@ -195,7 +197,7 @@ export class Registry<R extends Registrant> {
     const entry = this.#entries.get(name);
     if (entry?.lease !== lease) return this.#invalidLeaseState(lease);
     entry.expiresAt = now + this.#leaseMs;
-    this.#findRecord(name)?.renew(name);
+    this.#findRecord(entry.registrant)?.renew(name);
     return { type: "valid", registrant: entry.registrant };
   }
 
@@ -212,12 +214,11 @@ export class Registry<R extends Registrant> {
    */
   report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView, now: Millis): void {
     this.expire(now);
-    const record = this.#findOrCreateRecord(reporter.name);
+    const record = this.#findOrCreateRecord(reporter);
     // No error is needed here: the reporter's registration fails too, and the reporter gets that
     // error.
     if (record === "full") return;
-    const group = parseGroupName(reporter.name);
-    const members = view.members.filter(({ name }) => parseGroupName(name) === group);
+    const members = view.members.filter((member) => groupOf(member) === groupOf(reporter));
     record?.report(reporter, { ...view, members });
   }
 
@@ -228,12 +229,12 @@ export class Registry<R extends Registrant> {
   deregister(name: string, lease: string, now: Millis, id?: number): LeaseState<R> {
     this.expire(now);
     const entry = this.#entries.get(name);
-    const record = this.#findRecord(name);
     if (entry?.lease === lease) {
       this.#entries.delete(name);
-      record?.remove(entry.registrant);
+      this.#findRecord(entry.registrant)?.remove(entry.registrant);
       return { type: "valid", registrant: entry.registrant };
     }
+    const record = this.#findRecord({ name, id });
     const lostProcess = record?.lost.find((candidate) =>
       candidate.name === name && candidate.id === id
     );
@@ -247,10 +248,11 @@ export class Registry<R extends Registrant> {
    */
   forget(request: ForgetRequest, now: Millis): ForgetOutcome {
     this.expire(now);
-    const record = this.#findRecord(request.name);
+    const record = this.#groups.get(parseGroupName(request.name) ?? CHAT_GROUP);
     if (record === undefined) return "unknown";
     const deadProcesses = record.lost.filter((process) => matchesRequest(process, request));
-    const entry = this.#entries.get(request.name);
+    const holder = this.#entries.get(request.name);
+    const entry = holder && this.#findRecord(holder.registrant) === record ? holder : undefined;
     if (entry !== undefined && this.#mayForget(entry, request, now)) {
       this.#entries.delete(request.name);
       deadProcesses.push(entry.registrant);
@@ -331,7 +333,7 @@ export class Registry<R extends Registrant> {
 
   #markLost(registrant: R): void {
     const { name } = registrant;
-    const record = this.#findRecord(name);
+    const record = this.#findRecord(registrant);
     if (record !== undefined) return record.expireLease(name);
     this.#expiredByName.delete(name);
     this.#expiredByName.set(name, registrant);
@@ -348,8 +350,8 @@ export class Registry<R extends Registrant> {
   }
 
   /** Returns the record of this process's program group, if there is one. */
-  #findRecord(name: string): GroupRecord | undefined {
-    const group = parseGroupName(name);
+  #findRecord(process: Pick<RecordedProcess, "name" | "id">): GroupRecord | undefined {
+    const group = groupOf(process);
     return group === null ? undefined : this.#groups.get(group);
   }
 
@@ -357,9 +359,11 @@ export class Registry<R extends Registrant> {
    * Like `#findRecord`, but creates the record if it is missing. To make room, only the record of
    * an empty group may be evicted.
    */
-  #findOrCreateRecord(name: string): GroupRecord | undefined | "full" {
-    const group = parseGroupName(name);
-    if (group === null || this.#groups.has(group)) return this.#findRecord(name);
+  #findOrCreateRecord(
+    process: Pick<RecordedProcess, "name" | "id">,
+  ): GroupRecord | undefined | "full" {
+    const group = groupOf(process);
+    if (group === null || this.#groups.has(group)) return this.#findRecord(process);
     if (this.#groups.size >= this.#maxMembers) {
       const emptyGroup = [...this.#groups].find(([, record]) => record.isEmpty);
       if (emptyGroup === undefined) return "full";

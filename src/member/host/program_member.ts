@@ -367,7 +367,6 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
         return this.#events.reportMembership(event);
       case "silent": // A `view` or `cut-off` event follows.
       case "heard":
-      case "unanswered": // Members of a group that prevents split brain wait instead.
     }
   }
 
@@ -411,7 +410,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       ...this.#options,
       sharedSettings: [order, keepsLog ? "kept" : "from now on"],
       largerDatagrams: true,
-      preventsSplitBrain: true,
+      noun: "group",
       getPosition: (group) => group.position,
       signal: this.#openController.signal,
       makeGroup: (context, network, now) =>

@@ -101,7 +101,7 @@ export interface StateCodec {
 export interface ProgramGroupOptions extends
   Omit<
     NamedGroupOptions,
-    "noun" | "preventsSplitBrain" | "stateTimeoutMs" | "maxQueuedMessages"
+    "noun" | "stateTimeoutMs" | "maxQueuedMessages"
   > {
   readonly codec: StateCodec;
   /** Whether joiners receive the messages that were multicast before they joined. */
@@ -142,7 +142,6 @@ export class ProgramGroup extends NamedGroup {
       {
         ...options,
         noun: "group",
-        preventsSplitBrain: true,
         stateTimeoutMs: STATE_TIMEOUT_MS,
         maxQueuedMessages: Infinity,
       },

@@ -1,6 +1,6 @@
 /**
  * Notifies the other processes of a group about dead processes that only this process knows of:
- * those whose exit the local kernel has proved, and the predecessor that this process replaces.
+ * those whose exit the local kernel has proved, and those that it declares dead.
  */
 
 import { formatAddress } from "../../base/address.ts";
@@ -30,7 +30,7 @@ export interface DeathNoticesOptions {
  */
 export class DeathNotices {
   readonly #options: DeathNoticesOptions;
-  /** The requests in flight, by type and address. */
+  /** The requests in flight, by subject and address. */
   readonly #pendingRequests = new Map<string, Promise<MemberResult>>();
 
   constructor(options: DeathNoticesOptions) {
@@ -49,13 +49,13 @@ export class DeathNotices {
     for (const contact of recipients) this.#send(contact, request);
   }
 
-  /** Asks the recipients to declare the predecessor of the process with this name and ID dead. */
-  sendRemoval(name: string, replacement: number, recipients: readonly Contact[]): void {
+  /** Asks the recipients to declare the processes with this name dead, except for `replacement`. */
+  sendRemoval(name: string, replacement: number | undefined, recipients: readonly Contact[]): void {
     const request = {
       type: "remove",
       terms: this.#options.settingsHash,
       name,
-      replacement,
+      ...(replacement !== undefined && { replacement }),
     } as const;
     for (const contact of recipients) this.#send(contact, request);
   }
@@ -66,10 +66,11 @@ export class DeathNotices {
   }
 
   /**
-   * Sends the request, unless a request of the same type to the same address is still in flight.
+   * Sends the request, unless a request on the same subject to the same address is still in flight.
    */
   #send({ host, port }: Contact, request: MemberRequest): void {
-    const key = `${request.type} ${formatAddress({ host, port })}`;
+    const subject = request.type === "remove" ? `remove ${request.name}` : request.type;
+    const key = `${subject} ${formatAddress({ host, port })}`;
     if (this.#pendingRequests.has(key)) return;
     const { authenticator, signal } = this.#options;
     const reply = sendMemberRequest({ host, port }, request, {

@@ -9,6 +9,7 @@ import { type Address, isUnspecified } from "../../base/address.ts";
 import { answerProbe } from "../../manager/host/address_probe.ts";
 import {
   fetchMemberList,
+  forgetMember,
   type MemberList,
   Registration,
   retryWhileUnavailable,
@@ -142,6 +143,17 @@ export class GroupRegistration {
     return this.#run(this.#directory.forgetSuperseded(name));
   }
 
+  /**
+   * Makes the manager forget the silent processes with this name, as `member remove` does.
+   *
+   * @throws {Error} like `read`.
+   */
+  forgetSilent(name: string): ReturnType<typeof forgetMember> {
+    const { manager, authenticator } = this.#options;
+    const { signal } = this.#abortController;
+    return forgetMember(manager, this.#directory.group, name, { signal, authenticator });
+  }
+
   /** Reads the list whenever the group needs it. */
   watch(group: PollingGroup, onList: (list: GroupList) => void): void {
     this.#timer = setTimeout(() => {
@@ -171,10 +183,10 @@ export class GroupRegistration {
   }
 
   async #call(call: DirectoryCall): Promise<DirectoryOutcome<LostMember>> {
-    const { manager, authenticator, title } = this.#options;
+    const { manager, authenticator } = this.#options;
     const options = { signal: this.#abortController.signal, authenticator };
     if (call.type === "forget") return await sendForgetRequest(manager, call.request, options);
-    const list = await fetchMemberList(manager, { ...options, group: title });
+    const list = await fetchMemberList(manager, { ...options, group: this.#directory.group });
     const receivedAt = performance.now();
     const isManagerLocal = isOwnHost(await resolveHost(manager.host).catch(() => manager.host));
     return { ...list, receivedAt, isManagerLocal };
@@ -201,8 +213,9 @@ export class GroupRegistration {
   }
 
   async #register(): Promise<void> {
-    const { manager, authenticator, name, title, udp, signal, onWarning } = this.#options;
-    const list = await fetchMemberList(manager, { signal, authenticator, group: title });
+    const { manager, authenticator, name, udp, signal, onWarning } = this.#options;
+    const { group } = this.#directory;
+    const list = await fetchMemberList(manager, { signal, authenticator, group });
     const nameHolder = this.#directory.findNameHolder(list.members);
     if (nameHolder !== undefined && await isLiveMember(nameHolder.control, authenticator)) {
       throw new Error(`${name} is already in the ${this.#groupNoun}; choose another name`);
@@ -213,7 +226,7 @@ export class GroupRegistration {
       control: { host: udp.host, port: this.#server.address.port },
       region: null,
       lasting: true,
-      ...(title === undefined ? {} : this.#buildProcessDetails(list)),
+      ...this.#buildProcessDetails(list),
     };
     const { id, isAddressForwarded = false } = this.#options;
     this.#registration = await Registration.open(manager, registrant, {

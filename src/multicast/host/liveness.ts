@@ -69,13 +69,6 @@ export interface LivenessOptions {
   readonly emulatesSilence?: boolean;
   readonly socketOptions?: SocketOptions | undefined;
   /**
-   * The number of members to watch. Each costs one connection. This process can't prove the exit of
-   * a member that it doesn't watch.
-   *
-   * @default {3}
-   */
-  readonly watchedCount?: number;
-  /**
    * Handles any request other than `watch`.
    *
    * @throws {Error} if the request is invalid.
@@ -162,12 +155,13 @@ export class LivenessMonitor {
    * Identifies this process as `self` to its watchers, and watches the next few members after it.
    *
    * @param group A number that all members of the group share, and outsiders don't know.
+   * @param watchedCount The number of members to watch. Each costs one connection. This process
+   * can't prove the exit of a member that it doesn't watch.
    */
-  watch(group: number, self: Member, members: readonly Member[]): void {
+  watch(group: number, self: Member, members: readonly Member[], watchedCount = 3): void {
     this.#self = { group, id: self.id };
     for (const [connection, watch] of this.#watchers) this.#confirmIdentity(connection, watch);
     const selfIndex = members.findIndex((member) => isSameMember(member, self));
-    const { watchedCount = 3 } = this.#options;
     const followingMembers = [
       ...members.slice(selfIndex + 1),
       ...members.slice(0, Math.max(selfIndex, 0)),

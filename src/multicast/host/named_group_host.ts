@@ -1,6 +1,6 @@
 /** Runs a member of a named group on a real socket and a real clock. */
 
-import { type Address, unmapHost } from "../../base/address.ts";
+import { type Address, formatAddress, unmapHost } from "../../base/address.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
@@ -37,6 +37,7 @@ import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../protocol/discovery/named_group_options.ts";
+import { GROUP_LIMITS } from "../protocol/limits.ts";
 import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
@@ -67,10 +68,10 @@ import { TcpCarrier } from "./tcp_carrier.ts";
 export type { GroupSource, ListedMember };
 
 /**
- * The number of members to watch if split brain must be prevented. The last survivor on a machine
+ * The number of members to watch, except in a large chat. The last survivor on a machine
  * can continue only if it has proof that all other members have exited.
  */
-const SPLIT_BRAIN_WATCH_COUNT = 15;
+const WATCHED_COUNT = 15;
 
 /** The group options that the host supplies. */
 export type GroupContext = Pick<
@@ -105,12 +106,8 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
    */
   readonly largerDatagrams?: boolean;
   readonly makeGroup: (context: GroupContext, outbox: NamedGroupOutbox, now: Millis) => Group;
-  /**
-   * If true, the member must accept liveness connections, and watches more members itself.
-   *
-   * @default {false}
-   */
-  readonly preventsSplitBrain?: boolean;
+  /** A chat starts even if its TCP port is taken, and a large one watches fewer members. */
+  readonly noun: NamedGroupOptions["noun"];
   /**
    * Whether to declare an unreachable process with the same name dead, instead of waiting for it.
    *
@@ -187,7 +184,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       if (group.kind === "static") {
         requireVerifiableAddress(name, host.#socket.foreignAddress, group.members);
       }
-      if (options.preventsSplitBrain) host.#liveness.requireListening(host.address);
+      if (options.noun === "group") host.#liveness.requireListening(host.address);
       await host.#start();
     } catch (error) {
       await host.close();
@@ -198,7 +195,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   private constructor(options: NamedGroupHostOptions<Group>) {
     this.#options = options;
-    const { authenticator, preventsSplitBrain: requiresLiveness } = options;
+    const { authenticator } = options;
     this.#settingsHash = hashNames(prefixedSettings(options));
     this.#deathNotices = new DeathNotices({
       settingsHash: this.#settingsHash,
@@ -215,7 +212,6 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       acceptBacklog: (watch, connection) => this.#carrier?.accept(watch, connection, this.#network),
       authenticator,
       socketOptions: options.socketOptions,
-      ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),
     });
   }
 
@@ -284,6 +280,29 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     // The final messages may still be queued in the link emulator. If they weren't sent, the other
     // members would have to wait for a timeout.
     await awaitLeave(group, this.#leaveCompletion.promise.then(() => this.#sender.drained()));
+  }
+
+  /**
+   * Declares all processes dead that this one waits for and can't reach: here, at the manager, and at
+   * the reachable processes. Returns the names of those that are spared, because the manager still
+   * hears from them.
+   */
+  async removeUnreachable(): Promise<string[]> {
+    const names = this.group.unreachableNames(performance.now());
+    const presentNames = [this.#options.name, ...this.group.status(performance.now()).joiners];
+    const isAbsent = (name: string) => names.includes(name) && !presentNames.includes(name);
+    const recipients = this.#contacts.filter(({ name }) => !isAbsent(name));
+    const sparedNames: string[] = [];
+    await Promise.all(names.map(async (name) => {
+      // If the manager is down, the registration prints a warning.
+      const outcome = await this.#registration?.forgetSilent(name).catch(() => null);
+      if (this.isClosed) return;
+      if (outcome === "heard" && isAbsent(name)) return void sparedNames.push(name);
+      const replacement = name === this.#options.name ? this.#id : undefined;
+      this.act((group) => group.remove(name, performance.now(), replacement));
+      this.#deathNotices.sendRemoval(name, replacement, recipients);
+    }));
+    return sparedNames;
   }
 
   /** Closes the member without a graceful leave. */
@@ -371,6 +390,12 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     });
     this.#registration = registration;
     const list = await retryWhileUnavailable(() => registration.read(), this.#retryOptions);
+    if (title === undefined && !list.contacts.some((contact) => contact.id === id)) {
+      throw new Error(
+        `The manager at ${formatAddress(manager)} runs an older mpcomm, which doesn't keep track ` +
+          "of a chat's members: upgrade it",
+      );
+    }
     const selfEntry =
       list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
         this.address;
@@ -531,7 +556,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#findAbsentContacts();
     this.#registration?.reportView(view);
     if (view === null) return this.#liveness.unwatch();
-    this.#liveness.watch(view.group, self, view.members.map((member) => this.#withRoute(member)));
+    const members = view.members.map((member) => this.#withRoute(member));
+    const isLargeChat = this.#options.noun === "chat" &&
+      members.length > GROUP_LIMITS.smallGroupSize;
+    this.#liveness.watch(view.group, self, members, isLargeChat ? undefined : WATCHED_COUNT);
   }
 
   #findAbsentContacts(): void {

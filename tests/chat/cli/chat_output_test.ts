@@ -14,7 +14,6 @@ const EVENTS: readonly ChatEvent[] = [
   { type: "listening", address: { host: "::1", port: 7001 }, udp: UDP },
   { type: "waiting", names: ["bob"] },
   { type: "waiting", names: [] },
-  { type: "unanswered", names: ["dave", "erin"] },
   { type: "view", number: 1, members: ["alice", "bob"], joined: [], departed: [] },
   { type: "earlier", sender: "dave", seq: 4, text: "bye" },
   { type: "deliver", sender: "bob", seq: 1, text: "hi\n\x1b[2J" },
@@ -39,7 +38,6 @@ const EVENTS: readonly ChatEvent[] = [
 const NOTICES = [
   "alice is listening on [::1]:7001 (UDP)",
   "Waiting for bob",
-  "No answer from dave and erin: gone, or behind a firewall?",
   "You are in the chat with bob; /help lists the commands",
   "Earlier, dave: bye",
   "carol has joined",
@@ -78,7 +76,6 @@ Deno.test("with --json every event is an object on stdout, and text goes to stde
     { event: "listening", address: "[::1]:7001", udp: UDP },
     { event: "waiting", for: ["bob"] },
     { event: "waiting", for: [] },
-    { event: "unanswered", names: ["dave", "erin"] },
     { event: "view", number: 1, members: ["alice", "bob"], joined: [], left: [], departed: [] },
     { event: "earlier", sender: "dave", seq: 4, text: "bye" },
     { event: "deliver", sender: "bob", seq: 1, text: "hi\n\x1b[2J" },
@@ -116,7 +113,7 @@ Deno.test("with --json every event is an object on stdout, and text goes to stde
   ]);
   assert.match(
     err,
-    /^alice is listening .*\nWaiting for bob\nNo answer .*\nYou are .*\nEarlier.*\nbob: hi\\n\\u001b\[2J\ncarol has joined\n/,
+    /^alice is listening .*\nWaiting for bob\nYou are .*\nEarlier.*\nbob: hi\\n\\u001b\[2J\ncarol has joined\n/,
   );
   assert.equal(printed({ json: true, quiet: true }).err, "mpcomm chat: warning: something odd\n");
 });
@@ -134,9 +131,9 @@ Deno.test("on a terminal there are times, and colors unless they aren't wanted",
   const lines = plain.trimEnd().split("\n");
   for (const line of lines) assert.match(line, /^\d\d:\d\d:\d\d /);
   assert.deepEqual(lines.map((line) => line.slice(9)), [
-    ...NOTICES.slice(0, 5).map((notice) => `* ${notice}`),
+    ...NOTICES.slice(0, 4).map((notice) => `* ${notice}`),
     "bob: hi\\n\\u001b[2J",
-    ...NOTICES.slice(5).map((notice) => `* ${notice}`),
+    ...NOTICES.slice(4).map((notice) => `* ${notice}`),
     "! something\\nodd",
   ]);
 });

@@ -55,6 +55,15 @@ class Stage {
     this.changed.notify();
   }
 
+  unreachableNames: string[] = [];
+  /** The unreachable members that the manager still hears from. */
+  sparedNames: string[] = [];
+
+  removeUnreachable(): Promise<string[]> {
+    this.unreachableNames = this.sparedNames;
+    return Promise.resolve(this.sparedNames);
+  }
+
   get memberStatuses(): readonly MemberStatus[] {
     return [{ name: "alice", state: "here", self: true }];
   }
@@ -232,4 +241,22 @@ Deno.test("a line that is too long is refused as a whole", () => {
     stage.streams.err,
     "m: warning: a line must not exceed 65536 bytes; not sent\n".repeat(2),
   );
+});
+
+Deno.test("/new gives up the unreachable members, and names those that are still running", async () => {
+  const stage = new Stage();
+  stage.begin();
+  stage.unreachableNames = ["bob", "carol"];
+  stage.sparedNames = ["carol"];
+  await stage.session.startWithoutUnreachable();
+  assert.deepEqual(stage.unreachableNames, ["carol"]);
+  assert.match(String(stage.events.at(-1)?.reason), /^the manager still hears from carol,/);
+});
+
+Deno.test("a member whose chat was replaced by a second one ends with the reason", async () => {
+  const stage = new Stage();
+  stage.begin();
+  stage.session.handleEvent({ type: "failed", reason: "a second chat" });
+  await stage.session.quit;
+  assert.equal(stage.session.rejectionReason, "a second chat");
 });

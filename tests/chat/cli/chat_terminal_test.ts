@@ -13,6 +13,7 @@ const LATE = "\nHH:MM:SS * The others haven't answered yet; press Ctrl-C to quit
 testWith("a pseudo-terminal")(
   "on a terminal, incoming lines don't disturb the line being typed",
   async () => {
+    await import("../../../src/chat/cli/run_chat.ts"); // bob must start before alice gets hints.
     await using chats = Chats.of("alice", "bob");
     const alice = chats.runProcess(chats.words("alice", "--no-color"), ON_TERMINAL);
     const begin = `HH:MM:SS * alice is listening on ${

@@ -191,7 +191,7 @@ ioTest("a second process with a live member's name is refused, and exits", async
     /: your last line was not delivered to any other member\n.*: bob is already in the chat; choose another name\n$/,
   );
   assert.equal(code, 1);
-  const { reason } = await alice.event("warning");
+  const { reason } = await bob.event("warning");
   assert.equal(reason, "another process called bob tried to join, and was refused");
   await alice.type("nothing is wrong\n");
   await delivered(bob, "alice", "nothing is wrong");
@@ -361,3 +361,17 @@ ioTest("with a file, --listen and --advertise may differ from each other", async
   const addresses = ["--listen", `0.0.0.0:${port}`, "--advertise", "127.0.0.1:0"];
   await chats.meet([chats.start("alice", ...addresses), chats.start("bob")]);
 });
+
+ioTest(
+  "a waiting member is told of /new, which starts the chat for all who are there",
+  async () => {
+    await using chats = Chats.of("alice", "bob", "carol", "dave");
+    const bob = chats.start("bob");
+    const carol = chats.run(chats.words("carol"));
+    await carol.complaint(/Can't reach alice and dave; .* type \/new /);
+    await carol.type("/new\nhere we are\n");
+    await inViewOf(bob, "bob", "carol");
+    await delivered(bob, "carol", "here we are");
+    await inViewOf(chats.start("alice"), "alice", "bob", "carol");
+  },
+);

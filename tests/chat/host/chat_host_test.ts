@@ -11,10 +11,12 @@ import {
 } from "../../../src/chat/wire/legacy_greeting.ts";
 import { listMembers, Registration } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import type { StoredGroup } from "../../../src/manager/protocol/group_record.ts";
 import type { GroupSource, ListedMember } from "../../../src/multicast/host/named_group_host.ts";
-import { encodeViewMessage, isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
+import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
+import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { inTime, Waiter } from "../../waiter.ts";
 
@@ -154,7 +156,6 @@ ioTest("members of a manager's chat find each other, beside a peer that is no ch
   const ben = stack.use(await TestMember.open({ name: "ben", group }));
   await ben.until(() => ben.members.length === 2);
   await ada.until(() => ada.members.length === 2);
-  while (!isViewDatagram((await inTime(outsider.receive(), "view datagram"))[0])); // It is asked, and doesn't answer.
   const cyd = stack.use(await TestMember.open({ name: "cyd", group }));
   await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
   for (const each of [ada, ben, cyd]) each.host.sendLine("hello");
@@ -228,6 +229,38 @@ ioTest(
   },
 );
 
+ioTest("a newcomer waits for the chat that its manager knew under another secret", async () => {
+  let groups: readonly StoredGroup[] = [];
+  const store = { load: () => groups, save: (saved) => Boolean(groups = saved) };
+  const first = await ManagerServer.listen({ host: LOOPBACK, port: 0 }, { store });
+  const group: GroupSource = { kind: "manager", manager: first.address };
+  await using ada = await TestMember.open({ name: "ada", group });
+  await ada.until(() => ada.members.length === 1);
+  await first.close();
+
+  const second = await ManagerServer.listen(group.manager, { store, ...ownSecret() });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => second.close());
+  const ben = stack.use(await TestMember.open({ name: "ben", group, ...ownSecret() }));
+  await ben.until(() => ben.events.some(({ type }) => type === "waiting"));
+  assert.deepEqual([ben.host.unreachableNames, ben.members], [["ada"], []]);
+  assert.deepEqual(await ben.host.removeUnreachable(), []);
+  await ben.until(() => ben.members.length === 1);
+});
+
+ioTest("an unreachable member isn't given up while the manager hears from it", async () => {
+  const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 }, { leaseMs: 3000 });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => manager.close());
+  const group: GroupSource = { kind: "manager", manager: manager.address };
+  const ada = stack.use(await TestMember.open({ name: "ada", group, link: { lossRate: 1 } }));
+  await ada.until(() => ada.members.length === 1);
+  const ben = stack.use(await TestMember.open({ name: "ben", group }));
+  await ben.until(() => ben.events.some(({ type }) => type === "waiting"));
+  assert.deepEqual(await ben.host.removeUnreachable(), ["ada"]);
+  assert.deepEqual(ben.host.unreachableNames, ["ada"]);
+});
+
 ioTest("a chat member refuses a comparison server's run", async () => {
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
@@ -295,11 +328,9 @@ ioTest("malformed datagrams are counted and change nothing", async () => {
   }
   // The last one is well-formed: a ben who has other members in his list.
   const from = { name: "ben", id: 1, incarnation: 0, host: LOOPBACK, port: 9 };
-  await sender.send(
-    encodeViewMessage({ group: 1, view: 0, from, body: { type: "join", heard: [] } }),
-    to,
-  );
-  await ada.until(() => ada.warnings.length > 0);
+  const join = encodeViewMessage({ group: 1, view: 0, from, body: { type: "join", heard: [] } });
+  const timer = setInterval(() => sender.send(join, to), 100);
+  await ada.until(() => ada.warnings.length > 0).finally(() => clearInterval(timer));
   sender.close();
   assert.match(ada.warnings.join("\n"), /^ben has a different list of members.*: restart .*$/);
   assert.equal(ada.host.malformedCount, 3);
@@ -336,14 +367,17 @@ ioTest("a legacy peer and the user are both warned that they are incompatible", 
   ]);
 });
 
+// Both run in this process, so no kernel proves the crash.
 for (const [survivor, victim] of [["ada", "ben"], ["ben", "ada"]]) {
-  ioTest(`${survivor} continues alone if ${victim} crashes just as their chat forms`, async () => {
+  ioTest(`${survivor} can give up ${victim}, who crashes just as their chat forms`, async () => {
     const group = staticGroup("ada", "ben");
     await using first = await TestMember.open({ name: survivor, group });
     await using second = await TestMember.open({ name: victim, group });
     await first.until(() => first.members.length === 2);
     await second.host.close();
     first.host.sendLine("anybody?");
+    await first.until(() => first.events.some(({ type }) => type === "blocked"));
+    await first.host.removeUnreachable();
     await first.until(() => first.transcript.length === 1);
   });
 }

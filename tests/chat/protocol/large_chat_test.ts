@@ -61,18 +61,16 @@ Deno.test("a joiner that never learns of its admission blocks the chat once, and
   assert.ok(chat.runUntil(() => isView([...chatters, joiner], ...names, "joiner"), 5000));
 });
 
-Deno.test("the survivors of a large chat's majority start again as quickly as those of a small one", () => {
-  const recoveryMs = (size: number) => {
-    const chat = new VirtualChat({ kind: "open" });
-    const chatters = gather(chat, ...students(size));
-    const survivors = chatters.splice(-4);
-    const killedAt = chat.now;
-    for (const chatter of chatters) chat.kill(chatter);
-    assert.ok(chat.runUntil(() => isView(survivors, ...survivors.map(({ name }) => name))));
-    return chat.now - killedAt;
-  };
-  const [largeMs, smallMs] = [recoveryMs(16), recoveryMs(12)];
-  assert.ok(largeMs <= smallMs + 500, `${largeMs} ms, and ${smallMs} ms in a small chat`);
+Deno.test("the survivors of a large chat's majority continue when one of them gives the others up", () => {
+  const chat = new VirtualChat({ kind: "open" });
+  const chatters = gather(chat, ...students(16));
+  chat.run(2000);
+  const survivors = chatters.splice(-4);
+  const names = survivors.map(({ name }) => name);
+  for (const chatter of chatters) chat.kill(chatter);
+  assert.ok(!chat.runUntil(() => isView(survivors, ...names), 10_000));
+  chat.giveUp(survivors[2]);
+  assert.ok(chat.runUntil(() => isView(survivors, ...names), 1000));
 });
 
 Deno.test("a full chat tells a joiner so, and admits it when a member has left", () => {

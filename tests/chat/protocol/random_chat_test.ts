@@ -31,7 +31,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     },
   });
   const latest = new Map(names.map((name) => [name, chat.start(name)]));
-  /** The lines sent while others were already in a chat, possibly a different one. */
+  /** The lines sent while others were already in the chat. */
   const heard: { readonly speaker: Chatter; readonly line: string; readonly by: Chatter[] }[] = [];
   const isGone = ({ isDead, group }: Chatter) => isDead || group.hasLeft;
   for (let step = 0; step < 80; step++) {
@@ -55,7 +55,9 @@ function runRandom(kind: "static" | "open", seed: number): void {
   chat.run(10_000); // The leaving members have left.
   for (const [name, chatter] of latest) if (isGone(chatter)) latest.set(name, chat.start(name));
   const here = [...latest.values()];
-  assert.ok(chat.runUntil(() => isView(here, ...names), 60_000), `${where}: they are together`);
+  const areTogether = () => isView(here, ...names) && here.every(({ group }) => !group.isWaiting);
+  for (const chatter of here) if (!chat.runUntil(areTogether, 15_000)) chat.giveUp(chatter);
+  assert.ok(chat.runUntil(areTogether, 15_000), `${where}: they are together`);
   for (const chatter of here) chatter.say("the end");
   const hasAll = ({ lines }: Chatter) => here.every(({ said }) => lines.includes(said.at(-1)!));
   assert.ok(chat.runUntil(() => here.every(hasAll), 20_000), `${where}: the last lines arrive`);
@@ -71,18 +73,12 @@ function runRandom(kind: "static" | "open", seed: number): void {
       assert.ok(lines.includes(line), `${where}: ${name} has seen ${line}`);
     }
   }
-  if (isOneChat(chat.chatters, names.length)) checkOrder(chat.chatters, where);
+  checkOrder(here, where);
 }
 
 /** The last lines. Others may come between them that some have seen before. */
 function endsOf(lines: readonly string[]): readonly string[] {
   return lines.filter((line) => line.endsWith(":the end"));
-}
-
-/** Whether only one chat was created. In a second one, other lines could have come first. */
-function isOneChat(chatters: readonly Chatter[], size: number): boolean {
-  const views = chatters.flatMap(({ events }) => events.filter((event) => event.type === "view"));
-  return views.every(({ number, members }) => number > 1 || members.length === size);
 }
 
 /** Returns false for a leaving member, which refuses to send. */

@@ -70,6 +70,16 @@ export class VirtualChat extends VirtualNamedGroupWorld<Chatter> {
   get chatters(): Chatter[] {
     return this.processes;
   }
+
+  /** Does what `/new` does, at this chatter and at those that it can reach. */
+  giveUp({ group }: Chatter): void {
+    const names = group.unreachableNames(this.now);
+    const joiners = group.status(this.now).joiners;
+    const reached = this.processes.filter(({ name }) =>
+      name === group.self.name || !names.includes(name) || joiners.includes(name)
+    );
+    for (const name of names) this.remove(name, reached);
+  }
 }
 /** Whether all of these are in a view of exactly these names, in any order. */
 export function isView(chatters: readonly Chatter[], ...names: string[]): boolean {

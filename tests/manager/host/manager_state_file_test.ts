@@ -29,7 +29,7 @@ async function register({ address }: ManagerServer, name: string, id: number) {
   const reply = await sendManagerRequest(address, {
     type: "register",
     name,
-    id,
+    ...(name !== "peer" && { id }),
     udp,
     control: udp,
     region: null,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
+  CHAT_GROUP,
   MAX_NON_MEMBERS,
   MAX_VIEWS,
   type ReportedView,
@@ -255,13 +256,32 @@ Deno.test("a proof and a replacement never remove a later process of the same na
 
 Deno.test("after a restart, members of program groups are lost, and no other process is known", () => {
   const before = Manager.running();
-  before.register({ ...member("", 9), name: "peer" });
+  before.register({ ...member("", 9), name: "peer", id: undefined });
   before.deregister(c);
   const manager = new Manager(before);
   assert.deepEqual(manager.registry.lost, [a, b]);
   manager.report(a, view(1, 3, a, b, c));
   manager.register(a);
   assert.deepEqual(manager.lost, ["b:2"]);
+});
+
+Deno.test("a chat member stays lost through a restart, until an operator forgets it", () => {
+  const ada = { ...member("", 8), name: "ada" };
+  const before = new Manager();
+  before.register(ada);
+  const { registry, now } = new Manager(before);
+  assert.deepEqual(registry.listLost(CHAT_GROUP, now), [ada]);
+  assert.equal(registry.forget({ by: "operator", name: "ada" }, now), "forgotten");
+  assert.deepEqual(registry.listLost(CHAT_GROUP, now), []);
+});
+
+Deno.test("forgetting a chat member spares a peer with its name", () => {
+  const manager = new Manager();
+  manager.register({ ...member("", 8), name: "ada" });
+  manager.register({ ...member("", 9), name: "ada", id: undefined });
+  manager.registry.forget({ by: "operator", name: "ada" }, LEASE_MS - 1);
+  assert.deepEqual(manager.registry.listLost(CHAT_GROUP, LEASE_MS - 1), []);
+  assert.equal(manager.registry.members(LEASE_MS - 1).length, 1);
 });
 
 Deno.test("a group has existed once it had a view, also after all have left", () => {

@@ -235,7 +235,7 @@ ioTest("the first member of a view polls the list even when it isn't seeking", a
     new Promise<GroupList>((resolve) => a.watch(group, resolve)),
     "list of the group",
   );
-  assert.deepEqual(list.contacts, [{ name: "a", ...udpOf(1) }]);
+  assert.deepEqual(list.contacts, [{ name: "a", id: 1, ...udpOf(1) }]);
 });
 
 ioTest("a member of a group of programs waits for its manager, with one warning", async () => {

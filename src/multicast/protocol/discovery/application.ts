@@ -11,10 +11,10 @@ export interface RestoreResult {
   /** The number of this process's messages that the state includes. */
   readonly ownMessageCount: number;
   /**
-   * This process's latest messages, if its former group delivered them and the new group is missing
-   * them.
+   * This process's latest messages, if it has delivered them and the group is missing them. Only an
+   * order that isn't total allows that.
    */
-  readonly toResend: readonly Uint8Array[];
+  readonly toResend?: readonly Uint8Array[];
   /**
    * A one-line description, set if the state contradicts what this process has delivered. The
    * process then leaves the group.

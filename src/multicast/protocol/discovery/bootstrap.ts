@@ -7,9 +7,9 @@
  * with the latest view has the newest state, so it creates the group, and the others receive that
  * state.
  *
- * A program group (see `BootstrapRules.awaitsAllContacts`) is created only if no contact can be
- * in another group: each contact is requesting to join, is proven dead, or was removed by an
- * operator.
+ * A group is proposed only if no contact can be in another group: each contact is requesting to
+ * join, is proven dead, or was removed by an operator. It is created once all joiners have accepted
+ * the proposal (`creation_vote.ts`). The timeouts here only avoid proposals that would fail.
  *
  * A majority of the members file wouldn't be enough, because the group may have shrunk to one
  * member. Votes on disk would survive the loss of all members, but cost a disk write per message.
@@ -17,19 +17,13 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { GROUP_LIMITS } from "../limits.ts";
-import { hasSameAddress, type Member } from "../views/view.ts";
+import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
 import { REPLY_TTL_MS } from "../views/join_client.ts";
 import type { AwaitedMembers, Contact } from "./named_group_events.ts";
 import type { NamedGroupOptions } from "./named_group_options.ts";
 
 /** If a group exists, one of its members replies to a join request within this time. */
 const REPLY_TIMEOUT_MS: Millis = 1000;
-
-/**
- * The same for a long list of contacts, whose machines may be overloaded if all start at once. The
- * process that has registered first doesn't wait longer, because the others ask it first.
- */
-const LARGE_GROUP_REPLY_TIMEOUT_MS: Millis = 3000;
 
 /**
  * A group that replies to a joiner should admit the joiner within this time. After that, the user
@@ -49,27 +43,19 @@ const MAX_TRACKED_PROCESSES = 1000;
  */
 const CONTACT_LIST_TTL_MS: Millis = 1500;
 
-/** A longer gap between two turns means that this process was paused. */
-const PAUSE_THRESHOLD_MS: Millis = 1000;
-
-/** By this time after a pause, the join requests that had waited in the socket have expired. */
-const STALE_REQUESTS_MS: Millis = 2000;
+/**
+ * The time that a running group needs to announce itself to the processes in its members file, if
+ * their files differ from the group's. Those processes then withdraw their join requests.
+ */
+const ANNOUNCE_TIMEOUT_MS: Millis = 400;
 
 const NONE_AWAITED: AwaitedMembers = { names: [] };
 
-/** How cautious a process is about creating a group. */
-export interface BootstrapRules {
-  /** Whether no group is created while a contact may be in another group. */
-  readonly awaitsAllContacts: boolean;
-  /** How long a new process leaves it to a former member to recreate the group. */
-  readonly recreateTimeoutMs: Millis;
-  /**
-   * The time that a running group needs to announce itself to the processes in its members file, if
-   * their files differ from the group's. Those processes then withdraw their join requests.
-   */
-  readonly announceTimeoutMs: Millis;
-  /** Whether the process may hold the group's state. */
-  isFormerMember(member: Member, lastViewNumber: number): boolean;
+/** What a join request says about its sender. */
+interface JoinerDetails {
+  /** The number of its last view; 0 for none. */
+  readonly lastView: number;
+  readonly isForwarded: boolean;
 }
 
 /**
@@ -79,17 +65,11 @@ export interface BootstrapRules {
 export class Bootstrap {
   /** Whether only the contacts can ever be members. */
   readonly #isStatic: boolean;
-  readonly #rules: BootstrapRules;
   #contacts: readonly Contact[] = [];
   /** Whether the contacts include every process that can be in a group. */
   #isListComplete = true;
   /** When the contacts were last set; null until the next `tick`. */
   #contactsSetAt: Millis | null = null;
-  /** Whether the contacts omit this process, and when they last did. */
-  #isUnlisted = false;
-  #unlistedAt: Millis = -Infinity;
-  #tickedAt: Millis = Infinity;
-  #resumedAt: Millis = -Infinity;
   #searchStartedAt: Millis;
   /** Since when all listed processes have been requesting to join; Infinity while any is absent. */
   #allPresentSince: Millis = Infinity;
@@ -98,17 +78,13 @@ export class Bootstrap {
   #lastReplyAt: Millis = -Infinity;
   /** When each of those members last replied to this process, by name. */
   readonly #replyTimes = new Map<string, Millis>();
-  /**
-   * The number of each process's last view (0 for none), by process ID. The least recently updated
-   * entry comes first.
-   */
-  readonly #lastViews = new Map<number, number>();
+  /** By process ID. The least recently updated entry comes first. */
+  readonly #joinerDetails = new Map<number, JoinerDetails>();
   /** The contacts known to be dead. Cleared when this process is in a view again. */
   #deadContacts: readonly Contact[] = [];
 
-  constructor(kind: NamedGroupOptions["kind"], rules: BootstrapRules, now: Millis) {
+  constructor(kind: NamedGroupOptions["kind"], now: Millis) {
     this.#isStatic = kind === "static";
-    this.#rules = rules;
     this.#searchStartedAt = now;
   }
 
@@ -131,8 +107,7 @@ export class Bootstrap {
   }
 
   /** Replaces the contacts, and returns whether they have changed. */
-  setContacts(self: Member, contacts: readonly Contact[], isComplete: boolean): boolean {
-    this.#isUnlisted = !this.#isStatic && !hasEntryFor(self, contacts);
+  setContacts(contacts: readonly Contact[], isComplete: boolean): boolean {
     this.#contactsSetAt = null;
     const previousJson = JSON.stringify(this.#contacts);
     this.#isListComplete = isComplete;
@@ -143,9 +118,6 @@ export class Bootstrap {
   /** Call this once per event loop turn. */
   tick(now: Millis): void {
     this.#contactsSetAt ??= now;
-    if (this.#isUnlisted) this.#unlistedAt = now;
-    if (now - this.#tickedAt > PAUSE_THRESHOLD_MS) this.#resumedAt = now;
-    this.#tickedAt = now;
   }
 
   /** Restarts the timers when this process has left its group. */
@@ -170,15 +142,27 @@ export class Bootstrap {
     }
   }
 
-  /** Records that `member` is not in a group. `view` is the number of its last view; 0 for none. */
-  recordLastView(member: Member, view: number): void {
+  /** Records that `member` is not in a group. */
+  recordJoiner(member: Member, lastView: number, isForwarded: boolean): void {
     const { id } = member;
     this.#markAlive(member);
-    this.#lastViews.delete(id);
-    this.#lastViews.set(id, view);
-    if (this.#lastViews.size > MAX_TRACKED_PROCESSES) {
-      this.#lastViews.delete(this.#lastViews.keys().next().value!);
+    this.#joinerDetails.delete(id);
+    this.#joinerDetails.set(id, { lastView, isForwarded });
+    if (this.#joinerDetails.size > MAX_TRACKED_PROCESSES) {
+      this.#joinerDetails.delete(this.#joinerDetails.keys().next().value!);
     }
+  }
+
+  /** Whether a manager's list lacks this process. It has then exited, or has only just registered. */
+  isUnlisted(process: Member): boolean {
+    return !this.#isStatic && this.#isListComplete && !hasEntryFor(process, this.#contacts);
+  }
+
+  /** Whether one of the joiners has bound this process's address, which proves its death. */
+  isReplaced(process: Member, joiners: readonly Member[]): boolean {
+    return joiners.some((joiner) =>
+      hasTakenPort(joiner, this.#joinerDetails.get(joiner.id)?.isForwarded ?? true, process)
+    );
   }
 
   /** Returns the members of an existing group that have replied recently. */
@@ -187,6 +171,11 @@ export class Bootstrap {
     return this.#groupMembers.filter(({ name }) =>
       now - (this.#replyTimes.get(name) ?? -Infinity) < maxAgeMs
     );
+  }
+
+  /** Whether this process has been looking for a group long enough to have had a reply. */
+  isReplyOverdue(now: Millis): boolean {
+    return now - this.#searchStartedAt >= REPLY_TIMEOUT_MS;
   }
 
   /** Whether an existing group has replied recently. */
@@ -216,10 +205,9 @@ export class Bootstrap {
     present: readonly Member[],
     dead: readonly Member[],
   ): boolean {
-    return this.#rules.awaitsAllContacts &&
-      this.absentContacts(present, dead).some((contact) =>
-        members.some((member) => this.#isSameProcess(member, contact))
-      );
+    return this.absentContacts(present, dead).some((contact) =>
+      members.some((member) => this.#isSameProcess(member, contact))
+    );
   }
 
   /** Whether every process that can be in a group is either present or dead. */
@@ -228,13 +216,13 @@ export class Bootstrap {
   }
 
   /**
-   * Whether a recent list from the manager includes this process. If so, other processes wait for
-   * this one.
+   * Whether a recent list from the manager includes the process. If so, other processes wait for
+   * it.
    */
-  isListed(self: Member, now: Millis): boolean {
+  isListed(process: Member, now: Millis): boolean {
     if (this.#isStatic) return true;
     return now - (this.#contactsSetAt ?? now) < CONTACT_LIST_TTL_MS &&
-      hasEntryFor(self, this.#contacts);
+      hasEntryFor(process, this.#contacts);
   }
 
   /** Whether one of the joiners was in a view with a higher number than `view`. */
@@ -243,7 +231,7 @@ export class Bootstrap {
   }
 
   /**
-   * Returns the members of the first view if `self` has to create a group now; otherwise null.
+   * Returns the members of the first view if `self` has to propose a group now; otherwise null.
    *
    * @param joiners The other processes that are requesting to join.
    * @param isFirstJoin Whether this process has never been in a group.
@@ -254,21 +242,11 @@ export class Bootstrap {
     isFirstJoin: boolean,
     now: Millis,
   ): readonly Member[] | null {
-    const replyTimeoutMs = isFirstJoin && this.isLarge && this.#contacts[0]!.name !== self.name
-      ? LARGE_GROUP_REPLY_TIMEOUT_MS
-      : REPLY_TIMEOUT_MS;
-    if (now - this.#lastReplyAt < replyTimeoutMs) return null;
-    // A joiner may have been admitted to a group during the pause.
-    const mayBeStale = joiners.length > 0 && now - this.#resumedAt < STALE_REQUESTS_MS;
-    if (mayBeStale && this.#rules.awaitsAllContacts) return null;
+    if (now - this.#lastReplyAt < REPLY_TIMEOUT_MS) return null;
     if (this.#isStatic && isFirstJoin) return this.#staticInitialMembers(self, joiners, now);
-    if (this.#rules.awaitsAllContacts) {
-      if (!this.areAllAccountedFor([self, ...joiners]) || !this.isListed(self, now)) return null;
-      // A joiner may still have a list without this process, and create a group too.
-      if (now - this.#unlistedAt < CONTACT_LIST_TTL_MS) return null;
-    }
+    if (!this.areAllAccountedFor([self, ...joiners]) || !this.isListed(self, now)) return null;
     const isAlone = isFirstJoin && this.#contacts.every(({ name }) => name === self.name);
-    if (!isAlone && now - this.#searchStartedAt < replyTimeoutMs) return null;
+    if (!isAlone && !this.isReplyOverdue(now)) return null;
     return joiners.some((other) => this.#hasPrecedence(other, self)) ? null : [self];
   }
 
@@ -281,7 +259,6 @@ export class Bootstrap {
         ? NONE_AWAITED
         : this.#awaitedGroupMembers(self, now);
     }
-    if (!this.#isStatic && !this.#rules.awaitsAllContacts) return NONE_AWAITED;
     const names = [...new Set(this.absentContacts([self, ...joiners]).map(({ name }) => name))];
     if (names.length > 0) {
       return { names, reason: names.includes(self.name) ? "name-conflict" : "unreachable" };
@@ -291,7 +268,7 @@ export class Bootstrap {
       this.#isFormerMember(other) && this.#hasPrecedence(other, self)
     );
     if (
-      this.#rules.recreateTimeoutMs < Infinity || formerMembers.length === 0 ||
+      formerMembers.length === 0 ||
       now - this.#searchStartedAt < ADMISSION_TIMEOUT_MS
     ) {
       return NONE_AWAITED;
@@ -328,10 +305,8 @@ export class Bootstrap {
     );
     const areAllPresent = members.length === liveContacts.length;
     this.#allPresentSince = areAllPresent ? Math.min(this.#allPresentSince, now) : Infinity;
-    const mustWaitForFormerMember = members.some((member) => this.#isFormerMember(member)) &&
-      now - this.#allPresentSince < this.#rules.recreateTimeoutMs;
-    if (!areAllPresent || mustWaitForFormerMember) return null;
-    if (now - this.#allPresentSince < this.#rules.announceTimeoutMs) return null;
+    if (!areAllPresent || members.some((member) => this.#isFormerMember(member))) return null;
+    if (now - this.#allPresentSince < ANNOUNCE_TIMEOUT_MS) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
   }
 
@@ -374,9 +349,6 @@ export class Bootstrap {
   }
 
   #hasPrecedence(candidate: Member, other: Member): boolean {
-    if (this.#isFormerMember(candidate) !== this.#isFormerMember(other)) {
-      return this.#isFormerMember(candidate);
-    }
     const viewDifference = this.#lastView(candidate.id) - this.#lastView(other.id);
     if (viewDifference !== 0) return viewDifference > 0;
     // Compare IDs if possible: the list's order changes when a process registers again, so two
@@ -390,12 +362,13 @@ export class Bootstrap {
     return a === b ? candidate.id < other.id : a! < b!;
   }
 
-  #isFormerMember(member: Member): boolean {
-    return this.#rules.isFormerMember(member, this.#lastView(member.id));
+  /** Whether the process holds the state of a group. */
+  #isFormerMember({ id }: Member): boolean {
+    return this.#lastView(id) > 0;
   }
 
   #lastView(id: number): number {
-    return this.#lastViews.get(id) ?? 0;
+    return this.#joinerDetails.get(id)?.lastView ?? 0;
   }
 }
 

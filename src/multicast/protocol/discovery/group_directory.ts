@@ -8,7 +8,12 @@
 
 import { type Address, formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
-import { isSameProcess } from "../../../manager/protocol/group_record.ts";
+import {
+  CHAT_GROUP,
+  groupOf,
+  isSameProcess,
+  qualifyName,
+} from "../../../manager/protocol/group_record.ts";
 import type { LeaseHolder } from "../../../manager/protocol/lease_holder.ts";
 import type { ForgetOutcome, ForgetRequest } from "../../../manager/protocol/registry.ts";
 import type { View } from "../views/view.ts";
@@ -33,9 +38,6 @@ const SPLIT_CHECK_INTERVAL_MS = 2000;
 const DEATH_RETENTION_MS = 5000;
 
 const MAX_RECENT_DEATHS = 200;
-
-/** Separates a group's title from a member's name. Neither can contain it. */
-const SEPARATOR = "/";
 
 /** A request to the manager. */
 export type DirectoryCall =
@@ -74,12 +76,15 @@ export class GroupDirectory<Entry extends ListedProcess> {
   #recentDeaths: readonly Contact[] = [];
   #lastReadAt: Millis = -Infinity;
 
+  /** The group's name at the manager. */
+  readonly group: string;
   /** This member's name in the manager's list. */
   readonly listedName: string;
 
   constructor(options: GroupDirectoryOptions, kernel: LocalKernel<Entry>) {
     this.#options = options;
     this.#kernel = kernel;
+    this.group = options.title ?? CHAT_GROUP;
     this.listedName = this.#qualifiedName(options.name);
   }
 
@@ -95,8 +100,6 @@ export class GroupDirectory<Entry extends ListedProcess> {
 
   /** Has the lease's requests report this view, unless they already do. */
   reportView(view: Omit<View, "joiners"> | null, lease: LeaseHolder): void {
-    // Split chats merge again, so the manager doesn't need their views.
-    if (this.#options.title === undefined) return;
     const lastView = this.#reportedView;
     if (view?.group === lastView?.group && view?.number === lastView?.number) return;
     this.#reportedView = view;
@@ -126,11 +129,6 @@ export class GroupDirectory<Entry extends ListedProcess> {
     const { isComplete, isManagerLocal, receivedAt } = list;
     if (receivedAt - this.#lastReadAt > DEATH_RETENTION_MS) this.#recentDeaths = [];
     this.#lastReadAt = receivedAt;
-    if (this.#options.title === undefined) {
-      // A chat may start without its lost members.
-      const contacts = list.members.map((member) => this.#toContact(member));
-      return { contacts, isComplete, hasExisted, dead: [] };
-    }
     const entries = [...list.members, ...list.lost];
     const dead = entries.filter((entry) =>
       !this.#isSelf(entry) && isProvenDead(entry, isManagerLocal, this.#kernel)
@@ -160,9 +158,7 @@ export class GroupDirectory<Entry extends ListedProcess> {
   /** Reads this group's part of the manager's list. */
   *#fetchList(): DirectoryTask<ManagerList<Entry>> {
     const list = (yield { type: "list" }) as ManagerList<Entry>;
-    const { title } = this.#options;
-    const isInOurGroup = ({ name }: Entry) =>
-      title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#qualifiedName(""));
+    const isInOurGroup = (entry: Entry) => groupOf(entry) === this.group;
     return {
       ...list,
       members: list.members.filter(isInOurGroup),
@@ -205,8 +201,7 @@ export class GroupDirectory<Entry extends ListedProcess> {
   }
 
   #qualifiedName(name: string): string {
-    const { title } = this.#options;
-    return title === undefined ? name : `${title}${SEPARATOR}${name}`;
+    return qualifyName(this.group, name);
   }
 }
 

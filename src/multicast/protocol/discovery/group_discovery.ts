@@ -1,36 +1,42 @@
 /**
  * Group discovery: decides which view-synchronous group a process belongs to. The process joins an
- * existing group, or creates one if the bootstrap rules select it. If two groups with one name
- * exist, one yields and merges into the other. A group that can never make progress is abandoned.
+ * existing group, or takes part in the vote that creates one. If two groups with one name exist,
+ * one yields and merges into the other. A group that can never make progress is abandoned.
  *
- * This file has the steps that chats and program groups share. A {@linkcode DiscoveryPolicy} makes
- * the decisions in which they differ, and {@linkcode Membership} holds the resulting group.
+ * {@linkcode DiscoveryPolicy} decides when to wait and when to yield, and {@linkcode Membership}
+ * holds the resulting group.
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
 import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
-import { hasSameAddress, isSameMember, type Member, positionOf } from "../views/view.ts";
+import {
+  hasSameAddress,
+  isSameMember,
+  type Member,
+  positionOf,
+  type Successor,
+} from "../views/view.ts";
 import { isForwarded, type ViewMessage } from "../views/view_messages.ts";
 import type { ViewSyncEvent, ViewSyncGroup } from "../views/view_sync_group.ts";
 import { Bootstrap } from "./bootstrap.ts";
-import { ChatPolicy } from "./chat_policy.ts";
-import type { DiscoveryContext, DiscoveryPolicy } from "./discovery_policy.ts";
+import { CreationVote } from "./creation_vote.ts";
+import { type DiscoveryContext, DiscoveryPolicy } from "./discovery_policy.ts";
 import type { RemovalResult } from "./group_status.ts";
 import { Membership, type MembershipRules } from "./membership.ts";
 import { NameConflicts } from "./name_conflicts.ts";
 import type { AwaitedMembers, Contact } from "./named_group_events.ts";
 import type { NamedGroupOptions } from "./named_group_options.ts";
-import { ProgramPolicy } from "./program_policy.ts";
 import { TransferTimeout } from "./transfer_timeout.ts";
 
 export class GroupDiscovery {
   readonly #options: NamedGroupOptions;
   readonly #context: DiscoveryContext;
   readonly #bootstrap: Bootstrap;
+  readonly #vote: CreationVote;
   readonly #announceTimer: RetryTimer;
   readonly #transferTimeout: TransferTimeout;
   /** Tracks joiners that use a member's name. This process may be one of them. */
-  readonly #nameConflicts: NameConflicts;
+  readonly #nameConflicts = new NameConflicts();
   #isNameRefused = false;
   /** The latest group that is known to have a view without this process; 0 if none is. */
   #groupWithoutSelf = 0;
@@ -39,7 +45,6 @@ export class GroupDiscovery {
   readonly policy: DiscoveryPolicy;
 
   constructor(options: NamedGroupOptions, context: DiscoveryContext, now: Millis) {
-    const Policy = options.preventsSplitBrain ? ProgramPolicy : ChatPolicy;
     const callbacks = {
       ...context.callbacks,
       onEvent: (event: ViewSyncEvent) => this.#onEvent(event),
@@ -50,13 +55,13 @@ export class GroupDiscovery {
     };
     this.#options = options;
     this.#context = context;
-    this.#bootstrap = new Bootstrap(options.kind, Policy.bootstrapRules, now);
+    this.#bootstrap = new Bootstrap(options.kind, now);
     this.membership = new Membership(options, { ...context, callbacks }, rules, this.#bootstrap);
-    this.policy = new Policy(options, context, this.membership, this.#bootstrap, now);
+    this.policy = new DiscoveryPolicy(options, context, this.membership, this.#bootstrap, now);
     const { announceIntervalMs } = this.policy;
     this.#announceTimer = new RetryTimer(announceIntervalMs, announceIntervalMs);
     this.#transferTimeout = new TransferTimeout(options.stateTimeoutMs);
-    this.#nameConflicts = new NameConflicts(this.policy);
+    this.#vote = new CreationVote(this.membership, options.random);
   }
 
   /** Whether another process already has this process's name, so that it won't be admitted. */
@@ -78,9 +83,8 @@ export class GroupDiscovery {
       (this.membership.phase === "admitted" || this.#bootstrap.hasRecentReply(now));
   }
 
-  /** A large chat needs no proofs of death: it continues with a majority, or starts again. */
   get #isLargeChat(): boolean {
-    return !this.#options.preventsSplitBrain && this.#bootstrap.isLarge;
+    return this.#options.noun === "chat" && this.#bootstrap.isLarge;
   }
 
   get contacts(): readonly Contact[] {
@@ -95,10 +99,30 @@ export class GroupDiscovery {
     const joiners = this.#group.pendingJoiners(now);
     if (minority !== null) return this.policy.awaitedByMember(minority, joiners);
     const awaitedMembers = this.#bootstrap.awaitedMembers(self, joiners, now);
-    if (awaitedMembers.names.length > 0 || this.#bootstrap.hasRecentReply(now)) {
-      return awaitedMembers;
-    }
-    return this.policy.awaitedByNonMember(joiners);
+    const isAnyAbsent = awaitedMembers.names.length > 0 && awaitedMembers.reason !== "admission";
+    if (isAnyAbsent || this.#bootstrap.hasRecentReply(now)) return awaitedMembers;
+    const earlierProcesses = this.policy.awaitedByNonMember(joiners);
+    if (earlierProcesses.names.length > 0) return earlierProcesses;
+    const names = this.#vote.overdueVoters(now).map(({ name }) => name);
+    return names.length > 0 ? { names, answered: names, reason: "admission" } : awaitedMembers;
+  }
+
+  /** Returns the names of all processes that this one can't reach, and waits for now or later. */
+  unreachableNames(now: Millis): string[] {
+    const present = this.#listPresent(now);
+    const absent = [...this.#group.suspectedMembers, ...this.#bootstrap.absentContacts(present)];
+    const awaitedNames = this.policy.awaitedByNonMember(present).names;
+    return [...new Set([...absent.map(({ name }) => name), ...awaitedNames])];
+  }
+
+  /** Returns this process and those that it can reach. */
+  #listPresent(now: Millis): Member[] {
+    const { self, minority } = this.#group;
+    return [
+      self,
+      ...minority?.survivors ?? this.#bootstrap.respondingMembers(now),
+      ...this.#group.pendingJoiners(now),
+    ];
   }
 
   /**
@@ -106,13 +130,8 @@ export class GroupDiscovery {
    * delivered only by that process are lost.
    */
   remove(name: string, now: Millis, replacementId?: number): RemovalResult {
-    const { self, suspectedMembers, minority } = this.#group;
-    const joiners = this.#group.pendingJoiners(now);
-    const present = [
-      self,
-      ...minority?.survivors ?? this.#bootstrap.respondingMembers(now),
-      ...joiners,
-    ];
+    const { suspectedMembers } = this.#group;
+    const present = this.#listPresent(now);
     // The replacement's join requests may not have arrived yet. A members file has no IDs.
     const isReplacement = ({ id, isSuperseded }: Contact) =>
       replacementId !== undefined && (id === undefined ? !isSuperseded : id === replacementId);
@@ -130,7 +149,6 @@ export class GroupDiscovery {
     if (suspectsWithName.length === 0 && contacts.length === 0 && !wasAwaited) {
       return present.some((member) => member.name === name) ? "reachable" : "unknown";
     }
-    this.membership.allowCreatingAlone();
     return "removed";
   }
 
@@ -142,10 +160,11 @@ export class GroupDiscovery {
     // The proof may have been delayed, and refer to an earlier process at a live member's address.
     for (const member of this.#group.suspectedMembers.filter(matches)) this.#group.markDead(member);
     this.#bootstrap.markDead(this.contacts.filter(matches));
+    this.policy.markDead(matches);
   }
 
   setContacts(contacts: readonly Contact[], isComplete: boolean): void {
-    if (!this.#bootstrap.setContacts(this.#group.self, contacts, isComplete)) return;
+    if (!this.#bootstrap.setContacts(contacts, isComplete)) return;
     if (this.membership.isNonMember) this.membership.requestJoin([]);
     else if (this.isAnnouncer) this.#announce();
   }
@@ -160,6 +179,11 @@ export class GroupDiscovery {
       return true;
     }
     if (body.type === "terms") return true; // This process already has the sender's list ID.
+    if (this.membership.isNonMember && (body.type === "propose" || body.type === "accept")) {
+      if (body.type === "accept") this.#vote.recordVote(message);
+      else this.#receiveProposal(message, body.successor, now);
+      return true;
+    }
     // Only a process that has the state confirms an adopted list ID. Otherwise joiners without
     // state would keep confirming a dead group's list ID to each other.
     if (body.type !== "join" || message.view > 0) this.membership.groupNumbers.confirm(now);
@@ -170,7 +194,7 @@ export class GroupDiscovery {
 
   /** Starts an event loop turn: the group delivers the deliverable messages. */
   advance(now: Millis): void {
-    this.policy.advance?.(now);
+    this.policy.advance(now);
     this.#bootstrap.tick(now);
     this.#group.advance(now);
   }
@@ -183,6 +207,7 @@ export class GroupDiscovery {
     this.membership.tick(now);
     this.#transferTimeout.observe(this.#group, now);
     this.policy.tick(this.#transferTimeout.hasExpired(this.#mustAwaitProvider(now), now), now);
+    if (!this.membership.isNonMember) this.#vote.withdraw();
     if (this.membership.isNonMember) this.#tryBootstrap(now);
     else if (this.isAnnouncer && this.#announceTimer.fireIfDue(now)) this.#announce();
     // A joiner gets no more replies while it receives the state.
@@ -219,7 +244,7 @@ export class GroupDiscovery {
 
   #onEvent(event: ViewSyncEvent): void {
     if (event.type === "view") this.#bootstrap.forgetDead();
-    this.policy.onEvent?.(event);
+    this.policy.onEvent(event);
     this.#context.callbacks.onEvent(event);
     if (event.type !== "view") return;
     // Two processes with the same name may have been admitted at the same time.
@@ -241,55 +266,68 @@ export class GroupDiscovery {
     }
   }
 
-  /** Creates a group if the bootstrap rules select this process. */
+  /** Proposes a group if the bootstrap rules select this process, and creates it once all agree. */
   #tryBootstrap(now: Millis): void {
     const { self } = this.#group;
-    const isFirstJoin = !this.#context.roster.hasJoined;
+    const lastView = this.policy.lastViewNumber();
     const joiners = this.#group.pendingJoiners(now);
-    const isLeaving = isFirstJoin && this.#context.isReadyToLeave();
-    const mayCreate = !isLeaving &&
-      (this.membership.attempt!.mayCreateAlone || joiners.length > 0) &&
-      this.policy.awaitedByNonMember(joiners).names.length === 0;
-    if (this.policy.lastViewNumber() === 0) this.membership.groupNumbers.expire(now);
-    this.#bootstrap.recordLastView(self, this.policy.lastViewNumber());
-    const initialMembers = mayCreate
-      ? this.#bootstrap.initialMembers(self, joiners, isFirstJoin, now)
-      : null;
-    if (initialMembers?.some(({ id }) => this.membership.prospective.isAwaited(id))) return;
-    if (initialMembers !== null) {
-      this.#createGroup(
-        this.membership.groupNumbers.draw(this.#options.random),
-        initialMembers,
-        now,
+    if (lastView === 0) this.membership.groupNumbers.expire(now);
+    this.#bootstrap.recordJoiner(self, lastView, this.#options.isAddressForwarded ?? false);
+    const members = this.#chooseInitialMembers(joiners, now);
+    if (members === null) this.#vote.withdraw();
+    const groupNumber = members && this.#vote.propose(joiners, lastView, now);
+    if (members === null || groupNumber === null) return this.#reportWaiting(now);
+    this.#createGroup(groupNumber, members, now);
+    // If its only member has refused to start it, the group never runs. Joiners that heard of it
+    // would report a lost state, even if they then find the old group.
+    if (members.length === 1 && this.#context.isAbandoned()) return;
+    this.membership.sendMemberList(joiners);
+  }
+
+  /** Returns the members of the first view if this process should propose a group; otherwise null. */
+  #chooseInitialMembers(joiners: readonly Member[], now: Millis): readonly Member[] | null {
+    const isFirstJoin = !this.#context.roster.hasJoined;
+    if (isFirstJoin && this.#context.isReadyToLeave()) return null;
+    if (this.policy.awaitedByNonMember(joiners).names.length > 0) return null;
+    const members = this.#bootstrap.initialMembers(this.#group.self, joiners, isFirstJoin, now);
+    return members?.some(({ id }) => this.membership.prospective.isAwaited(id)) ? null : members;
+  }
+
+  #reportWaiting(now: Millis): void {
+    const { notifier, roster } = this.#context;
+    const { noun, kind } = this.#options;
+    // A chat is usually running, and admits its user at once.
+    const expectsChat = noun === "chat" && (kind === "open" || roster.hasJoined);
+    if (expectsChat && !this.#bootstrap.isReplyOverdue(now)) return;
+    notifier.reportWaiting(this.awaitedMembers(now));
+    for (const { name } of this.#vote.overdueVoters(now)) {
+      notifier.warn(
+        `${name} hasn't agreed to start the ${noun}: it receives nothing from here, ` +
+          "waits for an earlier process, or runs an older mpcomm",
       );
-      // If its only member has refused to start it, the group never runs. Joiners that heard of it
-      // would report a lost state, even if they then find the old group.
-      if (initialMembers.length === 1 && this.#context.isAbandoned()) return;
-      this.membership.sendMemberList(joiners);
-      if (isFirstJoin) this.#reportUnresponsiveContacts([self, ...initialMembers, ...joiners]);
-    } else if (this.policy.reportsWaiting) {
-      this.#context.notifier.reportWaiting(this.awaitedMembers(now));
     }
   }
 
-  #createGroup(groupNumber: number, members: readonly Member[], now: Millis): void {
-    this.policy.onCreate?.();
-    this.membership.createGroup(groupNumber, members, now);
+  /** Handles the proposal of a new group, which all its `members` have to accept. */
+  #receiveProposal(message: ViewMessage, { members, cut }: Successor, now: Millis): void {
+    const { from: creator } = message;
+    if (cut.length > 0) return; // It ends a view that this process has left.
+    if (this.#bootstrap.hasRecentReply(now)) return; // A group is running.
+    // Once the manager no longer lists the creator, this process counts it as gone.
+    if (!this.#bootstrap.isListed(creator, now)) return;
+    if (this.policy.awaitedByNonMember(members).names.length > 0) return;
+    if (this.#vote.accept(message, this.policy.lastViewNumber())) this.policy.recordVote(creator);
   }
 
-  /**
-   * Reports the contacts that didn't reply, since they may be in a group that this process can't
-   * reach.
-   */
-  #reportUnresponsiveContacts(responders: readonly Member[]): void {
-    const names = this.#bootstrap.otherContacts(responders).map(({ name }) => name);
-    if (names.length > 0) this.#context.notifier.emit({ type: "unanswered", names });
+  #createGroup(groupNumber: number, members: readonly Member[], now: Millis): void {
+    if (this.policy.lastViewNumber() === 0) this.#context.notifier.emit({ type: "bootstrap" });
+    this.membership.createGroup(groupNumber, members, now);
   }
 
   #receiveJoin(message: ViewMessage, responderIds: readonly number[], now: Millis): boolean {
     const { from, group: requestedGroup } = message;
     const group = this.#group;
-    this.#bootstrap.recordLastView(from, message.view);
+    this.#bootstrap.recordJoiner(from, message.view, isForwarded(from, responderIds));
     const isNewJoiner = this.membership.isNonMember &&
       !group.pendingJoiners(now).some((other) => isSameMember(other, from));
     const isAnyGroup = requestedGroup === this.membership.groupNumbers.wildcard;
@@ -302,7 +340,7 @@ export class GroupDiscovery {
       isForwarded(from, responderIds),
       this.membership.members,
     );
-    if (nameHolder !== undefined && !this.policy.tryReleaseName(nameHolder)) {
+    if (nameHolder !== undefined && !group.minority!.dead.includes(nameHolder)) {
       return this.#rejectJoin(from, nameHolder, now);
     }
     const { prospective } = this.membership;
@@ -348,20 +386,20 @@ export class GroupDiscovery {
     // only means that a member has missed the later views. Either way, the side with the lower view
     // number yields.
     if (isSameGroup && view > currentView.number) {
-      if (!this.policy.isOutranked && !members.some(isInCurrentView)) this.membership.startMerge();
+      if (!this.policy.hasNoQuorum && !members.some(isInCurrentView)) this.membership.startMerge();
       return true;
     }
     // Reply only to announcements. Otherwise two groups would reply to each other forever.
-    const mayReply = !isSameGroup || !this.policy.isOutranked;
+    const mayReply = !isSameGroup || !this.policy.hasNoQuorum;
     if (view === 0 && mayReply) {
-      for (const other of this.policy.replyRecipients(from, members)) {
+      for (const other of members) {
         this.membership.sendBody(other, currentView.number, {
           type: "inside",
           members: this.policy.announcedMembers,
         });
       }
     }
-    if (isSameGroup && view < currentView.number && !this.policy.isOutranked) return true;
+    if (isSameGroup && view < currentView.number && !this.policy.hasNoQuorum) return true;
     this.policy.resolveSplitBrain(currentView, { group, members }, message, now);
     return false;
   }
@@ -382,7 +420,7 @@ export class GroupDiscovery {
     if (nameHolder === undefined) this.#nameConflicts.clear(self);
     else {
       if (this.#nameConflicts.recordRejection(self, nameHolder, from, now)) this.#reportNameTaken();
-      this.policy.onRejected?.(message, members, now);
+      this.policy.onRejected(message, members, now);
       return false;
     }
     if (positionOf(self, members) !== -1) {
@@ -401,7 +439,6 @@ export class GroupDiscovery {
     }
     // A member without a quorum lists only itself, even in the first view.
     if (view > 1 || members.length > 1) this.#groupWithoutSelf = group;
-    if (this.membership.wasInOtherGroup(group)) this.membership.restartJoin(members);
     return true;
   }
 

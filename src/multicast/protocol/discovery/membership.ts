@@ -7,7 +7,7 @@
  * ```
  *
  * From the last three phases, an exclusion leads to `excluded`, and abandoning the group leads back
- * to `joining`. An excluded process either starts over, or is admitted again as it is.
+ * to `joining`. An excluded process starts over at the end of the turn.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -47,8 +47,6 @@ type Phase =
 
 /** What a process has to remember until it is a member again. */
 class JoinAttempt {
-  /** Whether the process may create a group even though no other process requests to join. */
-  mayCreateAlone = false;
   /** Whether the process has left another group with the same name. */
   isMerging = false;
   /** Whether the others may be missing messages that the process sent in its former group. */
@@ -67,7 +65,7 @@ export interface MembershipContext {
   onGroupDiscarded(): void;
 }
 
-/** The answers that depend on the kind of group. */
+/** The answers that depend on the process's earlier views. */
 export interface MembershipRules {
   /** Returns the view number that this process's join requests carry. */
   lastViewNumber(): number;
@@ -86,8 +84,6 @@ export class Membership {
   #group: ViewSyncGroup;
   /** This process's message counts in earlier groups. */
   #earlierGroupCounts: GroupCounts = EMPTY_GROUP_STATS;
-  /** The number of the group that this process was last in; 0 if none. */
-  #formerGroupNumber = 0;
   /** Outlives the group, which an excluded process discards. */
   #excludingDecision: ViewSyncGroup["excludingDecision"] = null;
 
@@ -124,7 +120,6 @@ export class Membership {
       onEvent: (event) => this.#onEvent(event),
     };
     this.#group = this.#makeGroup(options.self);
-    this.allowCreatingAlone();
   }
 
   /** The group that the process is in or is joining. Any input may replace it. */
@@ -155,13 +150,6 @@ export class Membership {
     return collectGroupStats(this.#group, this.#earlierGroupCounts);
   }
 
-  /** Lets a process that is in no view create a group without any joiner. */
-  allowCreatingAlone(): void {
-    if (this.#phase.type !== "member" && this.isNonMember) {
-      this.#phase.attempt.mayCreateAlone = true;
-    }
-  }
-
   /** Records that the next state will come from a second group with the same name. */
   startMerge(): void {
     const attempt = this.#phase.type === "member" ? this.#enter("yielding") : this.#phase.attempt;
@@ -171,7 +159,6 @@ export class Membership {
   tick(now: Millis): void {
     this.#group.tick(now);
     const { view, isNonMember, hasLeft } = this.#group;
-    this.#formerGroupNumber = view?.group ?? this.#formerGroupNumber;
     assert(hasLeft || isNonMember === this.isNonMember, "the phase agrees with the group");
     // The process would otherwise ignore the membership messages of its own group.
     assert(
@@ -180,20 +167,14 @@ export class Membership {
     );
   }
 
-  /** Installs the first view of a new group, to which a former group's message counts don't apply. */
+  /** Installs the first view of a new group. */
   createGroup(groupNumber: number, members: readonly Member[], now: Millis): void {
     assert(this.isNonMember, "a process is in one group at a time");
     assert(
       positionOf(this.#group.self, members) !== -1,
       "a group's first view includes its creator",
     );
-    if (this.#formerGroupNumber !== 0) this.#discardGroup(this.#group.self);
     this.#group.create(groupNumber, members, now, this.#rules.lastViewNumber() + 1);
-  }
-
-  /** Whether this process has the message counts of a group other than this one. */
-  wasInOtherGroup(groupNumber: number): boolean {
-    return this.#formerGroupNumber !== 0 && groupNumber !== this.#formerGroupNumber;
   }
 
   /** Sends join requests to these members and to all known processes. */
@@ -213,7 +194,7 @@ export class Membership {
    * this process, so it may recreate the group, once they have had the time to reply.
    */
   rejoin(now: Millis): void {
-    this.#enter("joining").mayCreateAlone = true;
+    this.#enter("joining");
     this.#bootstrap.restart(now);
     this.restartJoin([]);
   }
@@ -222,7 +203,7 @@ export class Membership {
   switchGroup(members: readonly Member[], now: Millis): void {
     // Each new incarnation restarts the join requests, which would flood the other processes.
     assert(!this.isNonMember, "only a process in a view abandons its group");
-    this.#enter("joining").mayCreateAlone = true;
+    this.#enter("joining");
     this.#discardGroup({ ...this.#group.self, incarnation: this.#group.self.incarnation + 1 });
     this.#bootstrap.restart(now);
     this.requestJoin(members);
@@ -309,7 +290,7 @@ export class Membership {
       isAddressForwarded,
       onTrace,
       mayContinue: (minority) => this.#rules.mayContinue(minority),
-      needsContactTimes: this.#options.preventsSplitBrain,
+      needsContactTimes: this.#options.noun !== "chat",
       ...pathHints,
     }, this.#groupOutbox);
   }
@@ -322,7 +303,6 @@ export class Membership {
       "a process has left its view before it discards the group",
     );
     for (const channelId of this.#openChannelIds) this.#groupOutbox.close(channelId);
-    this.#formerGroupNumber = 0;
     this.#context.roster.unreachable = [];
     phase.attempt.hasUnconfirmedMessages ||= !this.#group.isSettled;
     this.#context.onGroupDiscarded();

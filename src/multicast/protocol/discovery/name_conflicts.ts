@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { Member } from "../views/view.ts";
+import { hasTakenPort, type Member } from "../views/view.ts";
 import { ConditionTimers } from "./condition_timers.ts";
 
 /**
@@ -13,23 +13,10 @@ import { ConditionTimers } from "./condition_timers.ts";
  */
 const NAME_TAKEN_AFTER_MS: Millis = 3000;
 
-/** What counts as evidence that the holder of a name is dead, or alive. */
-export interface NameRules {
-  /** Whether the joiner's address shows that this member is dead. */
-  hasReplaced(joiner: Member, isForwarded: boolean, member: Member): boolean;
-  /** Whether a rejection from this member shows that the holder still uses its name. */
-  confirmsNameHolder(rejecter: Member, nameHolder: Member): boolean;
-}
-
 /** The conflicts that one process sees, as a member or as the joiner. */
 export class NameConflicts {
-  readonly #rules: NameRules;
   /** Keyed by the joiner's ID. */
   readonly #conflictDurations = new ConditionTimers();
-
-  constructor(rules: NameRules) {
-    this.#rules = rules;
-  }
 
   /**
    * Returns the member that holds the joiner's name, unless the joiner's address shows that this
@@ -42,13 +29,14 @@ export class NameConflicts {
   ): Member | undefined {
     return members.find((member) =>
       member.name === joiner.name && member.id !== joiner.id &&
-      !this.#rules.hasReplaced(joiner, isForwarded, member)
+      !hasTakenPort(joiner, isForwarded, member)
     );
   }
 
   /** Records that a member has rejected a joiner, and returns whether the name is taken. */
   recordRejection(joiner: Member, nameHolder: Member, rejecter: Member, now: Millis): boolean {
-    if (!this.#rules.confirmsNameHolder(rejecter, nameHolder)) return false;
+    // Only the holder's own rejection counts: a dead member stays in a view that has no quorum.
+    if (rejecter.id !== nameHolder.id) return false;
     return this.#conflictDurations.observe(joiner.id, now) >= NAME_TAKEN_AFTER_MS;
   }
 

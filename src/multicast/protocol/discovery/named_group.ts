@@ -242,6 +242,11 @@ export class NamedGroup {
     };
   }
 
+  /** Returns the names that an operator has to remove to end this process's wait. */
+  unreachableNames(now: Millis): string[] {
+    return this.isWaiting ? this.#discovery.unreachableNames(now) : [];
+  }
+
   /**
    * Handles an operator's declaration that the unreachable process with this name is dead. Messages
    * delivered only by that process are lost. A newer process with the same name that is requesting
@@ -319,6 +324,7 @@ export class NamedGroup {
   markDead(member: Member): void {
     this.#roster.markCrashed(member);
     this.#group.markDead(member);
+    this.#discovery.policy.markDead(({ id }) => id === member.id);
   }
 
   /** Handles a membership message. Returns false if the message is invalid for this group. */
@@ -412,7 +418,6 @@ export class NamedGroup {
 
   #continueLeave(now: Millis): void {
     const { isProvidingState } = this.#group;
-    const { policy } = this.#discovery;
     this.#trackStateReceivers();
     // The last member admits a joiner that is already waiting, so that the state survives.
     const isNeededByJoiner = this.members.length === 1 && this.#application.hasHistory &&
@@ -420,11 +425,12 @@ export class NamedGroup {
     const cannotRequestLeave = this.#roster.unreachable.length > 0 ||
       this.#membership.isNonMember ||
       isNeededByJoiner;
-    const mayFindRecipient = this.unreplicatedCount > 0 &&
-      (this.view === null || policy.mayDiscoverOthers(now));
+    // The process may have to rejoin to find out if the others have its messages.
+    const { hasUnconfirmedMessages = false } = this.#membership.attempt ?? {};
+    const mayFindRecipient = this.unreplicatedCount > 0 && this.view === null;
     const areMessagesDelivered = this.#discovery.isNameRefused || this.#historyConflict !== null ||
       this.inFlightCount === 0 && !mayFindRecipient && !isNeededByJoiner &&
-        !policy.mustConfirmMessages;
+        !hasUnconfirmedMessages;
     const decision = this.#gracefulLeave.decide({
       areMessagesDelivered,
       cannotRequestLeave,
@@ -466,8 +472,7 @@ export class NamedGroup {
     const restored = this.#application.restoreState(bytes, isMerging);
     if (restored === null) return;
     if (restored.conflict !== undefined) return this.#leaveWithConflict(restored.conflict);
-    // After a merge, each member resends its own messages that the winning group is missing.
-    this.#queue.requeue(restored.toResend);
+    this.#queue.requeue(restored.toResend ?? []);
     this.#settle(restored.ownMessageCount);
   }
 

@@ -40,9 +40,7 @@ export type NamedGroupEvent =
    * the wait is over.
    */
   | { readonly type: "waiting" } & AwaitedMembers
-  /** These contacts didn't reply, so this process has created a group without them. */
-  | { readonly type: "unanswered"; readonly names: readonly string[] }
-  /** The next view is the first of a program group, which starts with an empty state. */
+  /** The next view is the first of a group, which starts with an empty state. */
   | { readonly type: "bootstrap" }
   /**
    * A new view. `joined` and `departed` are the changes since the previous view, and are empty in a

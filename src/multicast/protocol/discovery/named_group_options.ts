@@ -16,7 +16,10 @@ export interface NamedGroupOptions
   extends
     Pick<ViewOptions, "order" | "sequencer" | "fragmentBytes" | "isAddressForwarded" | "onTrace"> {
   readonly self: Member;
-  /** The word for the group in messages to the user. */
+  /**
+   * The word for the group in messages to the user. A large chat also saves heartbeats and liveness
+   * connections, so it never continues as a minority by itself.
+   */
   readonly noun: "chat" | "group";
   /**
    * A hash of the members' names and the shared settings: 1 to 2^24 - 1. Only processes with the
@@ -29,15 +32,9 @@ export interface NamedGroupOptions
    */
   readonly settingsHash?: number | undefined;
   /**
-   * `static`: the group is created when all contacts are running. `open`: the group is created with
-   * whichever contacts are running.
+   * `static`: the contacts are those of a members file. `open`: they are those of a manager.
    */
   readonly kind: "static" | "open";
-  /**
-   * Whether to prevent split brain, by not creating a group while any process may be in an existing
-   * group. True for a *program group* (`mpcomm member`), and false for a chat.
-   */
-  readonly preventsSplitBrain: boolean;
   /**
    * How long a member may be silent before it is suspected.
    *

@@ -1,5 +1,6 @@
 /**
- * Decides whether a program group may continue after it has lost its majority.
+ * Decides whether a group may continue after it has lost its majority, and whether a process
+ * outside a view may take part in creating a group.
  *
  * Proof that all other members are dead is not enough. A majority may have continued, delivered
  * messages and died afterwards, and continuing from the survivors' state would then undo those
@@ -11,6 +12,11 @@
  * survivors out. A suspicion can exclude them sooner, so the survivors print a warning. Always
  * waiting for an operator would stop a group whenever most of its processes are killed together on
  * one machine.
+ *
+ * A process is *bound* to the members of a view that it has left without a decision, and to each
+ * creator whose proposal it has accepted. They may be running a group that counts on it. So it
+ * takes part in no other group's creation without them, and another process of the same name is no
+ * substitute.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -20,13 +26,17 @@ import type { Bootstrap } from "./bootstrap.ts";
 import type { AwaitedMembers } from "./named_group_events.ts";
 
 /**
- * Tracks the views that are later than this process's own, and the members that an operator has
+ * Tracks the processes that may be in a group without this one, and those that an operator has
  * removed.
  */
 export class Recovery {
   readonly #bootstrap: Bootstrap;
   /** The members of the latest view that is known to have followed this process's last one. */
   #laterViewMembers: readonly Member[] = [];
+  /** The processes to which this one is bound, by ID. */
+  readonly #boundTo = new Map<number, Member>();
+  /** The IDs of those among them that are proven dead. */
+  readonly #deadIds = new Set<number>();
   /** The IDs of the processes that an operator has removed. */
   readonly #removedIds = new Set<number>();
 
@@ -37,7 +47,24 @@ export class Recovery {
   /** Call this when the process is in a new view, with the latest state. */
   reset(): void {
     this.#laterViewMembers = [];
+    this.#boundTo.clear();
+    this.#deadIds.clear();
     this.#removedIds.clear();
+  }
+
+  bindTo(processes: readonly Member[]): void {
+    for (const process of processes) this.#boundTo.set(process.id, process);
+  }
+
+  /** Records that this process has accepted the proposal of a creator, which is evidently alive. */
+  recordVote(creator: Member): void {
+    this.bindTo([creator]);
+    this.#removedIds.delete(creator.id);
+  }
+
+  /** Records proof that the matching processes are dead. */
+  markDead(matches: (process: Member) => boolean): void {
+    for (const { id } of this.#boundTo.values().filter(matches)) this.#deadIds.add(id);
   }
 
   /** Records the members of a view that followed the last view of `self`. */
@@ -47,17 +74,17 @@ export class Recovery {
 
   /**
    * Records that an operator has removed the unreachable processes with this name. Returns whether
-   * one of them was in a later view.
+   * one of them may have been in another view.
    *
    * @param members The removed members of the current view.
    * @param reachable The processes that are reachable.
    */
   remove(name: string, members: readonly Member[], reachable: readonly Member[]): boolean {
-    const removedLaterMembers = this.#laterViewMembers.filter((member) =>
+    const removedOthers = [...this.#laterViewMembers, ...this.#boundTo.values()].filter((member) =>
       member.name === name && !includesProcess(reachable, member)
     );
-    for (const { id } of [...members, ...removedLaterMembers]) this.#removedIds.add(id);
-    return removedLaterMembers.length > 0;
+    for (const { id } of [...members, ...removedOthers]) this.#removedIds.add(id);
+    return removedOthers.length > 0;
   }
 
   /** Whether the survivors of a view may decide the next view when all other members are dead. */
@@ -99,17 +126,22 @@ export class Recovery {
   }
 
   /**
-   * Returns the processes that a former member waits for before it recreates the group from its own
-   * state. There is no need to wait for a joiner, since a join request carries the joiner's last
-   * view number.
+   * Returns the processes that keep this one from creating a group with `voters`, who include it.
+   *
+   * @param hasState Whether this process has a group's state. Proof of a death is then not enough,
+   * because the dead process may have delivered more.
    */
-  awaitedByNonMember(joiners: readonly Member[]): AwaitedMembers {
-    const membersAhead = this.#laterViewMembers.filter((member) =>
-      !this.#removedIds.has(member.id) && !includesProcess(joiners, member)
+  awaitedByNonMember(voters: readonly Member[], hasState: boolean): AwaitedMembers {
+    const isGone = (process: Member) =>
+      this.#deadIds.has(process.id) || this.#bootstrap.isUnlisted(process) ||
+      this.#bootstrap.isReplaced(process, voters);
+    const boundTo = [...this.#boundTo.values()].filter((process) => hasState || !isGone(process));
+    const awaited = [...this.#laterViewMembers, ...boundTo].filter((process) =>
+      !this.#removedIds.has(process.id) && !includesProcess(voters, process)
     );
-    return membersAhead.length === 0
+    return awaited.length === 0
       ? { names: [] }
-      : { names: uniqueNames(membersAhead), reason: "outdated" };
+      : { names: uniqueNames(awaited), reason: "outdated" };
   }
 
   /**

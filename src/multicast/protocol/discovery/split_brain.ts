@@ -2,10 +2,10 @@
  * Split-brain resolution: which of two groups with the same name yields. Each member decides
  * independently, from facts that both sides know.
  *
- * The smaller group yields; if the sizes are equal, the group with the higher number yields. A chat
- * loses nothing by yielding. A program group loses the messages that only the yielding side has
- * delivered, so a side that has delivered nothing should yield first. Older releases can't report
- * whether they have delivered anything, so the sides yield after staggered delays:
+ * The smaller group yields; if the sizes are equal, the group with the higher number yields. The
+ * messages that only the yielding side has delivered are lost, so a side that has delivered nothing
+ * should yield first. Older releases can't report whether they have delivered anything, so the sides
+ * yield after staggered delays. If both yield, they vote on a new group (`creation_vote.ts`).
  *
  * | this side             | has no quorum | is the smaller one | is the larger one |
  * | --------------------- | ------------- | ------------------ | ----------------- |
@@ -35,7 +35,7 @@ export function isSmaller(ownGroup: RivalGroup, otherGroup: RivalGroup): boolean
   return difference > 0;
 }
 
-/** Returns how long a program group waits, after first seeing the rival group, before it yields. */
+/** Returns how long a group waits, after first seeing the rival group, before it yields. */
 export function yieldDelayMs(
   rank: "no quorum" | "smaller" | "larger",
   hasHistory: boolean,

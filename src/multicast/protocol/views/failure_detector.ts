@@ -413,7 +413,7 @@ export class FailureDetector {
       }
       this.lastContactAt = Math.max(this.lastContactAt, oldestReceivedAt);
     }
-    if (now - this.lastContactAt >= this.#recentContactMs) return;
+    if (this.savesHeartbeats || now - this.lastContactAt >= this.#recentContactMs) return;
     for (const peer of this.#peers) peer.diedInContact = peer.isDead;
   }
 

@@ -136,13 +136,6 @@ export class ViewSyncGroup {
     return this.view === null || this.#viewProcess!.hasLostQuorum(this.#now);
   }
 
-  /** Whether the quorum is lost permanently, because all unreachable members have crashed. */
-  get hasLostQuorumPermanently(): boolean {
-    const viewProcess = this.#viewProcess;
-    return viewProcess !== null && viewProcess.hasLostQuorum(this.#now) &&
-      viewProcess.unreachable.every((p) => viewProcess.hasCrashed(p));
-  }
-
   /** See `ViewProcess.unattainableSuccessor`. */
   get unattainableSuccessor(): Successor | null {
     return this.#viewProcess?.unattainableSuccessor ?? null;

@@ -1,6 +1,7 @@
 /** A program group is created once, and only if no other group of its name can be running. */
 
 import assert from "node:assert/strict";
+import { hasViewMessageType } from "../../../../src/multicast/wire/view_messages.ts";
 import { areTogether } from "../../../member/protocol/scenes.ts";
 import { hasBootstrapped, Scene } from "./scene.ts";
 
@@ -103,8 +104,13 @@ Deno.test("a process that returns to the list creates no group while others may 
 Deno.test("a process doesn't enter a first view that it knows to have ended", () => {
   const scene = new Scene("static");
   const [a, b, c] = scene.launchWithFile("abc", "abc");
-  scene.delay([a, b], [c], 20_000);
+  // Nothing after the proposal reaches c in time.
+  scene.drops = (_to, bytes) => {
+    if (hasViewMessageType(bytes, "accept")) scene.delay([a, b], [c], 20_000);
+    return false;
+  };
   scene.expect(() => a.members.length === 3);
+  scene.drops = () => false;
   scene.delay([c], [a, b], Infinity);
   scene.expect(() => areTogether(a, b));
   // The announcements of the second view overtake the first view.

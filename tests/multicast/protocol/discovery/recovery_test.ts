@@ -156,9 +156,9 @@ Deno.test("a process enters a first view only once it watches the creator, or ha
   scene.settings = { isWatched: ({ name }) => name !== "a" };
   const [a, b] = ["a", "b"].map((name) => scene.launch(name));
   scene.list(a, b);
-  scene.delay([a], [b], Infinity);
+  scene.drops = (to, bytes) => to === b.self.port && !hasViewMessageType(bytes, "propose");
   scene.expect(() => a.members.length === 2);
-  scene.heal();
+  scene.drops = () => false;
   scene.run(499); // Long enough for one join request and its reply.
   assert.deepEqual(b.members, []);
   scene.expect(() => b.members.length === 2, 2000);

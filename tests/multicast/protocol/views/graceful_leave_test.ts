@@ -35,18 +35,6 @@ Deno.test("a member that leaves right after joining isn't admitted again", () =>
   assert.deepEqual(views, [2, 3, 2]);
 });
 
-Deno.test("a group whose majority is dead knows that it can't continue", () => {
-  const world = World.create(5, 0);
-  assert.ok(world.runUntil(() => world.peers.every(({ group }) => group.isReady)));
-  const [{ group }, ...others] = world.peers as [World["peers"][0], ...World["peers"]];
-  world.kill(2, 3, 4);
-  for (const { self } of others.slice(1, 3)) group.markDead(self);
-  world.runFor(5000);
-  assert.ok(!group.hasLostQuorumPermanently, "one of them may only be cut off");
-  group.markDead(others[3]!.self);
-  assert.ok(world.runUntil(() => group.hasLostQuorumPermanently, 2000));
-});
-
 Deno.test("a lone member of a group in FIFO order can leave after it has multicast", () => {
   const world = World.create(1, 5, "fifo");
   assert.ok(world.runUntil(() => world.isSettled));
