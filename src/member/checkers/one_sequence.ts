@@ -1,7 +1,7 @@
 /**
  * Checks that all processes with the same group name follow one sequence: no two running processes
  * have delivered diverging sequences, and no process starts with empty state while a running
- * process has the group's state.
+ * process has the group's state. A new process counts towards one first view at a time.
  *
  * No protocol can guarantee this if an operator removes a live member, or if no record of the first
  * group survives. In those cases, one side must stop with an error soon after the two sides can
@@ -110,6 +110,8 @@ export class OneSequenceChecker implements Checker {
     const otherGroupMembers = group.runningProcesses.filter((other) =>
       other.view !== null && other.view.group !== view.group
     );
+    const sharedMemberWitness = findSharedMember(view, otherGroupMembers, group);
+    if (sharedMemberWitness !== null) return sharedMemberWitness;
     const undiscoverableMembers = otherGroupMembers.filter((other) =>
       this.#isUndiscoverable(other, bootstrap, view, group)
     );
@@ -160,6 +162,27 @@ export class OneSequenceChecker implements Checker {
       registration.process === number && registration.at >= resetAt && registration.at <= listedAt
     );
   }
+}
+
+/**
+ * Returns a witness if a new group counts on a process that has never been in a view, and on which
+ * the running creator of another group counts too.
+ */
+function findSharedMember(
+  view: ViewInstalled & MemberEvent,
+  others: readonly ObservedProcess[],
+  { processes }: ObservedGroup,
+): string | null {
+  for (const { name, label, view: otherView } of others) {
+    if (name !== processes[view.process]!.name || otherView!.number > 1) continue;
+    const shared = view.members.find((member) =>
+      otherView!.members.includes(member) && processes[member]!.view === null
+    );
+    if (shared === undefined) continue;
+    return `at ${formatSeconds(view.at)}, ${processes[view.process]!.label} started a group with ` +
+      `${processes[shared]!.label}, which was in the first view of ${label}`;
+  }
+  return null;
 }
 
 /**

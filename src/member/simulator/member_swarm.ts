@@ -17,6 +17,7 @@ import { drawTimingFaults, withBacklog } from "./timing_swarm.ts";
 const OPTIONS_STREAM = 6;
 const LONG_RUN_STREAM = 16;
 const LARGE_GROUP_STREAM = 22;
+const DUPLICATE_NAME_STREAM = 41;
 
 /** A few groups are large, or become large or small as their members come and go. */
 const LARGE_GROUP_SHARE = 0.03;
@@ -27,6 +28,9 @@ const LONG_FAULT_PERIOD_MS = 150_000;
 
 /** In a few runs, only the kernel's proof of an exit lets the group continue. */
 const PAIR_RUN_SHARE = 0.04;
+
+/** In some runs, processes with one name compete while a group is created or two groups merge. */
+const DUPLICATE_NAME_RUN_SHARE = 0.08;
 
 /**
  * The main kind of fault in a run, with its share of runs. Each run focuses on one kind, because
@@ -65,6 +69,8 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     ? drawLongRun(seed, random)
     : random.chance(PAIR_RUN_SHARE)
     ? pairRun(seed)
+    : random.chance(DUPLICATE_NAME_RUN_SHARE)
+    ? drawDuplicateNameRun(seed)
     : withLargeGroup(withBacklog(drawShortRun(seed)));
   return { ...run, bootstrap };
 }
@@ -107,6 +113,29 @@ function pairRun(seed: number): MemberSimulationOptions {
     membersPerMachine: 2,
     addressing: "name",
     faults: { ...NO_MEMBER_FAULTS, transferFaults: 8, downMaxMs: 200, partitionMaxMs: 200 },
+  };
+}
+
+/** Draws a group with the default settings, whose host names move while its members still run. */
+function drawDuplicateNameRun(seed: number): MemberSimulationOptions {
+  const random = new Random([seed, DUPLICATE_NAME_STREAM]);
+  const isAtStart = random.chance(0.5);
+  const faults = {
+    replacements: 1 + random.below(3),
+    linkCuts: random.below(4),
+    pauses: random.below(3),
+    partitionMaxMs: isAtStart ? 600 : 2500,
+    pauseMaxMs: isAtStart ? 600 : 3000,
+  };
+  return {
+    ...defaultMemberRun(seed),
+    members: 2 + random.below(2),
+    membersPerMachine: 1 + random.below(2),
+    discovery: "file",
+    addressing: "name",
+    intervalMaxMs: isAtStart ? 1000 : 6000,
+    faults: { ...NO_MEMBER_FAULTS, ...faults },
+    faultPeriodMs: isAtStart ? 1000 : 6000,
   };
 }
 
