@@ -94,7 +94,10 @@ export class Campaign {
     return [...this.#votersByNode.values()];
   }
 
-  addVote(node: ProcessId, promise: Omit<PromiseMessage, "type" | "epoch" | "toIncarnation">): void {
+  addVote(
+    node: ProcessId,
+    promise: Omit<PromiseMessage, "type" | "epoch" | "toIncarnation">,
+  ): void {
     const { incarnation, next, lastToken, viewNumber, fenceLimit } = promise;
     this.fenceLimit = Math.max(this.fenceLimit, fenceLimit);
     this.#votersByNode.set(node, { node, incarnation, next });

@@ -185,7 +185,7 @@ export class ElectionLayer {
     const wonElection = this.#election.tryWin(now);
     if (wonElection === null) return null;
     const { self, incarnation, next } = this.#context;
-    const { location, membership } = this.#transport;
+    const { membership } = this.#transport;
     const { epoch, sequence, viewNumber, voters, fenceLimit } = wonElection.campaign;
     this.#context.outbox.storeVote(wonElection.vote);
     // The view contains all voters, and the sequence continues from the last token seen.

@@ -219,7 +219,7 @@ export class LeaseLayer {
     const { outbox, rules, timing } = this.#context;
     const { epoch, incarnation, sentAt, fence, fenceLimit } = message;
     const isLease = message.isLease && !rules.mustStepDown(message.hasQuorum, fence !== null);
-    const reply: HeartbeatAck = { type: "support", epoch, incarnation, sentAt, isLease, fenceLimit };
+    const reply = { type: "support", epoch, incarnation, sentAt, isLease, fenceLimit } as const;
     if (isCurrent) {
       this.#heartbeats.recordReceived(now);
       if (fence !== null && this.#ring.queue.length > 0) outbox.busy(from, fence);

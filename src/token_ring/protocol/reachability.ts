@@ -36,7 +36,7 @@ export class Reachability {
   readonly roundTrips: RoundTrips;
   readonly #peers: PeerState[];
 
-  constructor(context: RingContext, location: TokenLocation ) {
+  constructor(context: RingContext, location: TokenLocation) {
     this.#context = context;
     this.#location = location;
     this.roundTrips = new RoundTrips(context.size, context.timing.roundTripMaxMs);

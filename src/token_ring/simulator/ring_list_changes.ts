@@ -89,7 +89,8 @@ export class RingListChanges {
     // A majority can't tell what a lost state file held.
     if (this.#variant.endsWith("lost-state") && startQuorum !== "all") this.#variant = "none";
     // The start quorum only matters if a ring can more than double.
-    const startsSmall = startQuorum === "all" && !["lost-state", "undone"].includes(this.#variant) &&
+    const startsSmall = startQuorum === "all" &&
+      !["lost-state", "undone"].includes(this.#variant) &&
       this.#random.chance(0.3);
     const others = startsSmall ? [] : this.#drawMachines();
     const firstFileIndex = this.#useFile([...new Set([...starters, ...others])]);
@@ -145,7 +146,8 @@ export class RingListChanges {
   #loseOneState(): void {
     const node = this.#nodes[this.#random.below(this.#nodes.length)]!;
     const lists = this.#usedFileIndexes.map((index) => this.#world.files[index]!);
-    const isInformed = (machine: ProcessId) => machine !== node.self && !this.#nodes[machine]!.isNew;
+    const isInformed = (machine: ProcessId) =>
+      machine !== node.self && !this.#nodes[machine]!.isNew;
     if (node.isNew || !lists.every((machines) => machines.some(isInformed))) return;
     this.#hasLostMachines = true;
     node.erase();

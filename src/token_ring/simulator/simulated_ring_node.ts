@@ -226,7 +226,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           deadNames: this.deadNames,
           unixTimeMs: () => this.world.time.nowMs,
         },
-        fenceBlock: () => Math.min(FENCE_BLOCK, this.world.isHealed ? Infinity : options.fenceBlock),
+        fenceBlock: () =>
+          Math.min(FENCE_BLOCK, this.world.isHealed ? Infinity : options.fenceBlock),
       },
       this.#createOutbox(incarnation),
       this.random.fork(incarnation),

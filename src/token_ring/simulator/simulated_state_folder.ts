@@ -21,7 +21,7 @@ export class SimulatedStateFolder {
       write: (contents) => void this.#files.set(path, contents),
       uptimeSeconds: this.#uptimeSeconds,
     });
-    if (!this.failsToRemove) for (const oldPath of ownFiles.keys()) this.#files.delete(oldPath);
+    if (!this.failsToRemove) ownFiles.keys().forEach((oldPath) => this.#files.delete(oldPath));
     state.recordStart();
     return state;
   }

@@ -18,12 +18,7 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
-import {
-  type Codec,
-  MessageTuples,
-  table,
-  Tuple,
-} from "../../codec/tuples.ts";
+import { type Codec, MessageTuples, table, Tuple } from "../../codec/tuples.ts";
 import {
   array,
   boolean,
