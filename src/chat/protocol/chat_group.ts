@@ -28,8 +28,8 @@ const MAX_EARLIER_LINES = 30;
 
 const MAX_QUEUED_LINES = 1000;
 
-const SPLIT_REASON = "a second chat was started while this one was running, and has replaced it; " +
-  "run the command again to join that chat";
+const SPLIT_REASON =
+  "there were two chats, and the other one continues; run the command again to join it";
 
 export interface ChatGroupOptions extends
   Pick<

@@ -1,5 +1,5 @@
 /**
- * The file in which a manager stores its program groups, so that a restarted manager doesn't let a
+ * The file in which a manager stores its groups and its chat, so that a restarted manager doesn't let a
  * second group of the same name start. The file is replaced atomically, and only when its contents
  * change.
  */
@@ -63,7 +63,7 @@ export interface StateFileOptions {
   readonly path: string | null;
   /**
    * Whether the user named the file with `--state`. If so, it is written at start-up, and a failure
-   * of that write is fatal. The default file isn't written until a program group exists.
+   * of that write is fatal. The default file isn't written until a group or a chat exists.
    */
   readonly isExplicit: boolean;
   /** Whether to discard the file's existing contents (`--fresh`). */
@@ -208,7 +208,7 @@ function readStateFile(path: string): StateFileContents {
   } catch (error) {
     throw new StateFileError(
       `${path}: damaged, or not a state file of this version of the manager; --fresh overwrites ` +
-        "it, which is safe once every group of programs has stopped or can reach the manager",
+        "it, which is safe once every group and chat has stopped or can reach the manager",
       { cause: error },
     );
   }

@@ -142,11 +142,10 @@ export class RingDiagnosis {
       }${names}`;
     const count = `${presentCount} of ${machines.length} ${presentCount === 1 ? "is" : "are"} here`;
     const [them, theyAre] = missing.length === 1 ? [names, `${names} is`] : ["them", "they are"];
-    const text = `${subject} needs ${need} (${count}). To start without ${them}, shorten the ` +
-      "machines file and restart the nodes";
+    const text = `${subject} needs ${need} (${count}). If ${theyAre} in no other ring, you can ` +
+      `start without ${them}: shorten the machines file and restart the nodes`;
     if (isChangingList || neededCount > 0) return text;
-    return `${text}. Or, if ${theyAre} in no other ring, ` +
-      this.#describeStart("--start-quorum", "majority");
+    return `${text}, or ${this.#describeStart("--start-quorum", "majority")}`;
   }
 
   #describeRemaining(remaining: Lines): string {

@@ -12,7 +12,7 @@ import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { fallbackUnlessTransient } from "../../os/transient_error.ts";
-import { currentFiles, DurableState, isOwnFile } from "../protocol/durable_state.ts";
+import { currentFiles, DurableState, findOwnFiles } from "../protocol/durable_state.ts";
 import { MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
 import { earlierLists, type StateOwner, type VoteFileContents } from "../protocol/state_file.ts";
 import { parseVoteFile, type VoteFileReader } from "./vote_file_format.ts";
@@ -68,12 +68,12 @@ export class RingVoteFile extends DurableState {
    */
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
     const folder = await readFolder(path, owner);
-    const files = new Map(folder.entries().filter(([, file]) => isOwnFile(file, owner)));
-    const former = [...folder.values()].filter((file) => file.boundAddress === owner.boundAddress);
+    const files = findOwnFiles(folder, owner);
     const replacedPaths = [...files.keys()].filter((otherPath) => otherPath !== path);
     using locks = new DisposableStack();
     for (const replacedPath of replacedPaths) locks.use(new VoteFileLock(replacedPath, owner.node));
-    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime, former);
+    const folderFiles = [...folder.values()];
+    const file = new RingVoteFile(path, owner, [...files.values()], Deno.osUptime, folderFiles);
     for (const replacedPath of replacedPaths) removeQuietly(replacedPath);
     return file;
   }
@@ -83,10 +83,10 @@ export class RingVoteFile extends DurableState {
     owner: VoteFileOwner,
     files: readonly VoteFileContents[],
     uptime: typeof Deno.osUptime,
-    formerFiles: readonly VoteFileContents[] = [],
+    folderFiles: readonly VoteFileContents[] = [],
   ) {
     const write = (contents: VoteFileContents) => writeVoteFile(path, contents, owner.lock);
-    super(owner, files, { write, uptimeSeconds: uptime }, formerFiles);
+    super(owner, files, { write, uptimeSeconds: uptime }, folderFiles);
     if (earlierLists(this.listState, owner.lines).length > MAX_PREVIOUS_LISTS) {
       throw new VoteFileError(
         `${path}: more than ${MAX_PREVIOUS_LISTS} changes of the machines are unfinished; start the node ` +
@@ -129,8 +129,8 @@ export async function readLastVoteFile(
   const path = stateFile ?? requireDefaultVotePath(owner.list, owner.node);
   const contents = await readOwnFile(path, owner);
   if (contents !== null || stateFile !== undefined) return contents;
-  const files = [...(await readFolder(path, owner)).values()];
-  return currentFiles(files.filter((file) => isOwnFile(file, owner)))[0] ?? null;
+  const files = findOwnFiles(await readFolder(path, owner), owner);
+  return currentFiles([...files.values()])[0] ?? null;
 }
 
 function writeVoteFile(

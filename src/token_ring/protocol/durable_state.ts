@@ -9,6 +9,8 @@ import type { Vote } from "./messages.ts";
 import { remainingQuarantineMs, supportExpirySeconds } from "./quarantine.ts";
 import {
   earlierLists,
+  lineName,
+  type Lines,
   type ListState,
   MAX_EARLIER_RINGS,
   NEW_LIST_STATE,
@@ -26,41 +28,49 @@ export interface StateDisk {
 }
 
 /**
- * Returns whether a file in the default folder, where each list has its own path, was left by the
- * owner. Separate rings never share an address.
+ * Returns the owner's files among those in the default folder, where each list has its own path.
+ * Separate rings never share an address, and a renamed node keeps the state of its address.
  */
-export function isOwnFile(
-  file: VoteFileContents,
+export function findOwnFiles(
+  folder: ReadonlyMap<string, VoteFileContents>,
   owner: Pick<StateOwner, "node" | "ring" | "lines" | "boundAddress">,
-): boolean {
-  return file.node === owner.node &&
+): Map<string, VoteFileContents> {
+  const hasOwnName = (file: VoteFileContents) =>
+    file.node === owner.node &&
     ([file.ring, ...file.earlier].includes(owner.ring) ||
       file.boundAddress === owner.boundAddress || shareAddress(file.lines, owner.lines));
+  // Format 1 left the files of former names behind, so they only count if there is no other.
+  const minGeneration = folder.values().some(hasOwnName) ? 1 : 0;
+  const hasOwnAddress = (file: VoteFileContents) =>
+    file.generation >= minGeneration && shareAddress(ownLines(file), ownLines(owner));
+  return new Map(folder.entries().filter(([, file]) => hasOwnName(file) || hasOwnAddress(file)));
 }
 
-/** Returns the files that no later process has inherited from. Only format 1 can leave several. */
+function ownLines({ node, lines }: Pick<StateOwner, "node" | "lines">): Lines {
+  return lines.filter((line) => lineName(line) === node);
+}
+
+/** Returns the files that no later process with the same name has inherited from. */
 export function currentFiles(files: readonly VoteFileContents[]): VoteFileContents[] {
-  const latest = Math.max(...files.map(({ generation }) => generation));
-  return files.filter(({ generation }) => generation === latest);
-}
-
-/** Returns a state in which all lists of these files are earlier ones. */
-function asEarlierLists(files: readonly VoteFileContents[]): ListState {
-  const previous = files.flatMap(({ listState }) => earlierLists(listState, []));
-  const leases = files.flatMap(({ leaseMs, listState }) => [leaseMs, listState.longestLeaseMs]);
-  return {
-    ...NEW_LIST_STATE,
-    previous: earlierLists({ ...NEW_LIST_STATE, previous }, []),
-    longestLeaseMs: Math.max(0, ...leases),
-    floor: Math.max(0, ...files.map(({ listState }) => listState.floor)),
-  };
+  return files.filter(({ node, generation }) =>
+    !files.some((other) => other.node === node && other.generation > generation)
+  );
 }
 
 function inheritListState(files: readonly VoteFileContents[]): ListState {
-  const merged = asEarlierLists(files);
-  if (files.length === 1) return { ...files[0]!.listState, longestLeaseMs: merged.longestLeaseMs };
-  // It is unknown which of the lists came last.
-  return { ...merged, hasTakenPart: files.some(({ listState }) => listState.hasTakenPart) };
+  const states = files.map(({ listState }) => listState);
+  const leases = files.flatMap(({ leaseMs, listState }) => [leaseMs, listState.longestLeaseMs]);
+  const longestLeaseMs = Math.max(0, ...leases);
+  if (states.length === 1) return { ...states[0]!, longestLeaseMs };
+  // It is unknown which of the lists came last, so they are all earlier ones.
+  const previous = states.flatMap((state) => earlierLists(state, []));
+  return {
+    ...NEW_LIST_STATE,
+    previous: earlierLists({ ...NEW_LIST_STATE, previous }, []),
+    longestLeaseMs,
+    floor: Math.max(0, ...states.map(({ floor }) => floor)),
+    hasTakenPart: states.some(({ hasTakenPart }) => hasTakenPart),
+  };
 }
 
 function inheritVote(files: readonly VoteFileContents[], { list, self }: StateOwner): Vote {
@@ -79,18 +89,19 @@ export class DurableState {
 
   /**
    * @param ownFiles The node's files in this ring, with any list.
-   * @param formerFiles The files of nodes with other names that had its address. A renamed node
-   * must account for their lists.
+   * @param folderFiles All files in its folder. One with its name may be from the same ring at other
+   * addresses, so the fencing numbers continue above that file's.
    */
   constructor(
     owner: StateOwner,
     ownFiles: readonly VoteFileContents[],
     disk: StateDisk,
-    formerFiles: readonly VoteFileContents[] = [],
+    folderFiles: readonly VoteFileContents[] = [],
   ) {
     const { ring, list, lines, boundAddress, node, leaseMs } = owner;
     const files = currentFiles(ownFiles);
     const earlier = new Set(files.flatMap((file) => [file.ring, ...file.earlier]));
+    const relatedFiles = [...files, ...folderFiles.filter((file) => file.node === node)];
     this.#disk = disk;
     this.quarantineMs = Math.max(
       0,
@@ -98,7 +109,7 @@ export class DurableState {
     );
     this.#contents = {
       format: VOTE_FILE_FORMAT,
-      generation: (files[0]?.generation ?? 0) + 1,
+      generation: Math.max(0, ...files.map(({ generation }) => generation)) + 1,
       node,
       ring,
       list,
@@ -106,10 +117,10 @@ export class DurableState {
       boundAddress,
       earlier: [...earlier].slice(0, MAX_EARLIER_RINGS),
       ...inheritVote(files, owner),
-      fenceLimit: Math.max(0, ...files.map(({ fenceLimit }) => fenceLimit)),
+      fenceLimit: Math.max(0, ...relatedFiles.map(({ fenceLimit }) => fenceLimit)),
       leaseMs,
       supportsUntilSeconds: null,
-      listState: files.length > 0 ? inheritListState(files) : asEarlierLists(formerFiles),
+      listState: inheritListState(files),
     };
   }
 

@@ -9,7 +9,7 @@
  * moment. This is the double collect of Afek et al., Atomic Snapshots of Shared Memory, 1993.
  *
  * Until a machine has committed itself, nobody depends on it. It can leave a list with a typo, or
- * one whose other machines never came, without any trace.
+ * one whose other machines never came, and only remembers the running rings that it has met.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -39,14 +39,7 @@ import {
   machineIdOf,
   type Reports,
 } from "./start_rule.ts";
-import {
-  earlierLists,
-  isSameList,
-  lineName,
-  type Lines,
-  type ListState,
-  shareAddress,
-} from "./state_file.ts";
+import { earlierLists, isSameList, lineName, type Lines, type ListState } from "./state_file.ts";
 
 const QUERY_INTERVAL_MS: Millis = 250;
 
@@ -91,6 +84,9 @@ export class ListLayer {
   #waitReason: ListWait | null;
   #isBinding = false;
   #nextQueryAt: Millis;
+  /** When this process joined the ring, and when a node that is left outside last queried it. */
+  #joinedAt: Millis = -Infinity;
+  #queriedAt: Millis = -Infinity;
   /** Since when a start has been wanted, but impossible. */
   #blockedSince: Millis = Infinity;
 
@@ -141,6 +137,11 @@ export class ListLayer {
     return this.#nextQueryAt;
   }
 
+  /** Returns whether another node needs this one's reports in order to join the ring. */
+  isAwaited(now: Millis): boolean {
+    return now < this.#queriedAt + 2 * QUERY_INTERVAL_MS;
+  }
+
   // --- the operator's commands
 
   requestStart(): void {
@@ -167,6 +168,9 @@ export class ListLayer {
 
   receiveQuery(from: ProcessId, { incarnation, sentAt, isBinding }: ListQuery, now: Millis): void {
     const { outbox } = this.#context;
+    // Queries that have crossed the start come from nodes that it has counted.
+    const isSettled = this.#waitReason === null && now >= this.#joinedAt + QUERY_INTERVAL_MS;
+    if (isSettled) this.#queriedAt = now;
     if (this.#waitReason === null) outbox.send(from, { type: "started", ...this.#state.start! });
     else if (isBinding && !this.#isCommitted) this.#store(this.#committedState);
     outbox.send(from, { type: "report", incarnation, sentAt, isBinding, ...this.#report });
@@ -187,14 +191,14 @@ export class ListLayer {
   }
 
   /** Handles a start that another node has completed. Returns whether it ends this node's wait. */
-  receiveStart({ stateIds, absent, floor, fenceLimit }: RingStart): boolean {
+  receiveStart({ stateIds, absent, floor, fenceLimit }: RingStart, now: Millis): boolean {
     if (this.#waitReason === null) return false;
     const isCounted = this.#isCommitted && stateIds.includes(this.#state.stateId);
     // The operator has started the ring without this machine, which has nothing to give up.
     const isLate = absent.includes(this.#ids[this.#context.self]!) && !this.#hasHistory;
     if (!isCounted && !isLate) return false;
     RING_COVERAGE_POINTS.startJoined.hit();
-    this.#takePart({ stateIds, absent, floor, fenceLimit });
+    this.#takePart({ stateIds, absent, floor, fenceLimit }, now);
     return true;
   }
 
@@ -216,7 +220,9 @@ export class ListLayer {
     const known = [this.#history.lines, ...this.#earlierLists];
     const isNew = !known.some((list) => isSameList(list, lines));
     if (this.#waitReason === null || !isNew || known.length > MAX_PREVIOUS_LISTS) return;
-    if (leaseMs > MAX_LEASE_MS || !shareAddress(lines, this.#history.lines)) return;
+    // A mistyped address may reach an unrelated ring, whose machine there has another name.
+    const sharesMachine = lines.some((line) => this.#history.lines.includes(line));
+    if (leaseMs > MAX_LEASE_MS || !sharesMachine) return;
     RING_COVERAGE_POINTS.otherListLearned.hit();
     this.#unchangedSince = now;
     this.#store({
@@ -243,7 +249,7 @@ export class ListLayer {
     this.#isBinding = isWanted && isPossible && now >= bindingFrom;
     const isConfirmed = ({ report }: Peer) => report.isBinding && report.sentAt >= bindingFrom;
     if (this.#isBinding && peers.every(isConfirmed)) {
-      this.#complete(createStart(reports, this.#ids));
+      this.#complete(createStart(reports, this.#ids), now);
       return true;
     }
     if (now >= this.#nextQueryAt || (this.#isBinding && !wasBinding)) {
@@ -290,9 +296,9 @@ export class ListLayer {
     if (now >= this.#blockedSince + this.#context.timing.startWaitMs) this.#quorum.suspend(now);
   }
 
-  #complete(start: RingStart): void {
+  #complete(start: RingStart, now: Millis): void {
     RING_COVERAGE_POINTS.startCompleted.hit();
-    this.#takePart(start);
+    this.#takePart(start, now);
     broadcast({ type: "started", ...start }, this.#context);
   }
 
@@ -347,7 +353,7 @@ export class ListLayer {
     return { machines: lines.map(machineIdOf), gone: lines.filter(isGone).map(machineIdOf) };
   }
 
-  #takePart(start: RingStart): void {
+  #takePart(start: RingStart, now: Millis): void {
     assert(this.#waitReason !== null, "a process joins the ring only once");
     this.#acceptor.observeEpoch(start.floor);
     this.#acceptor.reserveFences(start.fenceLimit);
@@ -361,6 +367,7 @@ export class ListLayer {
       ownLine: this.#history.lines[this.#context.self]!,
     });
     this.#waitReason = null;
+    this.#joinedAt = now;
   }
 
   #store(state: ListState): void {

@@ -148,11 +148,11 @@ export class TokenRing {
     return quorum.hasQuorum !== true || reachability.isUnreachable(node);
   }
 
-  /** Returns whether another node holds or awaits the lock, and so may need this one's support. */
+  /** Returns whether another node holds or awaits the lock, or waits to join, and so needs this one. */
   isNeeded(now: Millis): boolean {
     const { location, membership } = this.#transport;
     return location.fence !== null || this.#leases.isSupporting(now) ||
-      membership.hasTokenRequests(now);
+      membership.hasTokenRequests(now) || (this.#lists?.isAwaited(now) ?? false);
   }
 
   // --- user commands
@@ -226,7 +226,7 @@ export class TokenRing {
     if (message.type === "query") this.#lists?.receiveQuery(from, message, now);
     else if (message.type === "report") this.#lists?.receiveReport(from, message, now);
     else if (message.type === "started") {
-      if (this.#lists?.receiveStart(message)) this.#elections.startJoined(now);
+      if (this.#lists?.receiveStart(message, now)) this.#elections.startJoined(now);
     } else if (this.listWait === null) this.#receiveInRing(from, message, now);
     this.#advance(now);
   }

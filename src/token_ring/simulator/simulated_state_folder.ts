@@ -1,6 +1,6 @@
 /** The state files of one simulated machine. As in the default folder, each list has its path. */
 
-import { DurableState, isOwnFile } from "../protocol/durable_state.ts";
+import { DurableState, findOwnFiles } from "../protocol/durable_state.ts";
 import type { StateOwner, VoteFileContents } from "../protocol/state_file.ts";
 
 export class SimulatedStateFolder {
@@ -16,7 +16,7 @@ export class SimulatedStateFolder {
   /** Returns the state of a new process. */
   open(owner: StateOwner): DurableState {
     const path = `${owner.list}-${owner.node}`;
-    const ownFiles = new Map(this.#files.entries().filter(([, file]) => isOwnFile(file, owner)));
+    const ownFiles = findOwnFiles(this.#files, owner);
     const state = new DurableState(owner, [...ownFiles.values()], {
       write: (contents) => void this.#files.set(path, contents),
       uptimeSeconds: this.#uptimeSeconds,

@@ -266,8 +266,19 @@ ioTest("a renamed node waits for the list of the node that had its address", asy
   const machines = [{ name: "z", address: { host: "10.0.0.1", port: 1 } }];
   const lines = toMachineLines(machines);
   const renamed = { ...OWNER, ...await identifyRing(machines, 1500), lines, node: "z", self: 0 };
-  assert.deepEqual((await state.openDefault(renamed)).listState.previous, [THREE_LINES]);
+  assert.deepEqual((await state.openDefault(renamed)).listState.list, THREE_LINES);
 });
+
+ioTest(
+  "a node that returns to its former addresses continues above the numbers since",
+  async () => {
+    using state = new StateFolder();
+    takePart(await state.openDefault(OWNER), OWNER);
+    const moved = { ...await makeOwner("a 11", "b 12", "c 13"), boundAddress: "10.0.0.1:11" };
+    (await state.openDefault(moved)).storeFenceLimit(2 ** 52);
+    assert.equal((await state.openDefault(OWNER)).fenceLimit, 2 ** 52);
+  },
+);
 
 ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
   using state = new StateFolder();

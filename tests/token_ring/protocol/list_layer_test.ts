@@ -200,6 +200,36 @@ Deno.test("a machine doesn't count for the machine that has its name after it ha
   assert.equal(machines.served(), "cx");
 });
 
+Deno.test("renamed nodes can't return to their old list by taking their old names back", () => {
+  const machines = Machines.running("abc");
+  machines.boot("abcde", "x@a y@b cde");
+  assert.equal(machines.served(), "abcde");
+  machines.boot("ab", "abc");
+  assert.equal(machines.served(), "cde");
+});
+
+Deno.test("a mistyped address that reaches an unrelated ring leaves no trace", () => {
+  const machines = Machines.running("xyz");
+  machines.boot("p", "p q@z");
+  machines.run(LEASE_MS);
+  machines.kill("xyz");
+  machines.boot("pq", "pq");
+  assert.equal(machines.served(), "pq");
+});
+
+Deno.test("a node is needed while a machine without its state file waits to join", () => {
+  const machines = new Machines();
+  machines.boot("ab", "ab", { locks: false });
+  machines.run(3 * LEASE_MS);
+  assert.ok(!machines.ring("a").isNeeded(machines.now));
+  machines.erase("b");
+  machines.boot("b", "ab", { locks: false });
+  machines.run(LEASE_MS / 2);
+  assert.ok(machines.ring("a").isNeeded(machines.now));
+  machines.run(3 * LEASE_MS);
+  assert.ok(!machines.ring("a").isNeeded(machines.now));
+});
+
 Deno.test("waiting nodes don't flood a path that loses their reports", () => {
   const machines = new Machines();
   let queries = 0;

@@ -31,6 +31,8 @@ interface BootOptions {
   readonly leaseMs?: number;
   /** Whether the operator types `start`; true by default. */
   readonly starts?: boolean;
+  /** Whether the user requests the lock; true by default. */
+  readonly locks?: boolean;
 }
 
 /** Returns a list's `NAME HOST:PORT` lines. */
@@ -184,7 +186,7 @@ export class Machines extends VirtualWorld {
     const process = new VirtualProcess(this, create);
     this.#nodes.set(machine, { list, lines, leaseMs, codec, process });
     if (starts) process.do((ring, now) => ring.start(now));
-    process.do((ring, now) => ring.lock(1, now));
+    if (options.locks ?? true) process.do((ring, now) => ring.lock(1, now));
   }
 
   /** Delivers a datagram. Nodes with different lists or leases exchange their lists instead. */
