@@ -21,7 +21,7 @@ function token(sequence: number): TokenMessage {
   return {
     type: "token",
     toIncarnation: 9,
-    token: { epoch: 1, sequence, grants: 0, view: VIEW, waiting: [] },
+    token: { epoch: 1, sequence, fence: 0, view: VIEW, waiting: [] },
   };
 }
 
