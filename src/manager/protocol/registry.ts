@@ -13,9 +13,9 @@
  *   replaced, they would evict each other forever. So an entry remembers the leases that it
  *   replaced, and their owners get the reply `replaced` instead of being asked to register again.
  *
- * A member of a program group, named `GROUP/NAME`, or of the chat may be alive without a lease. In that case, a
- * second group of that name must not start. A {@linkcode GroupRecord} for each group name lists
- * such processes as lost.
+ * A member of a program group, named `GROUP/NAME`, or of the chat may be alive without a lease. In
+ * that case, a second group of that name must not start. A {@linkcode GroupRecord} for each group
+ * name lists such processes as lost.
  *
  * The caller supplies the lease tokens, which should be hard to guess, and the current time, which
  * must be monotonic.

@@ -167,11 +167,14 @@ function drawBacklog(run: OrderSimulationOptions, random: Random): Partial<Order
   const connectionFates = drawFates(random);
   // Only a large packet can run into a black hole.
   const minPayloadBytes = connectionFates.includes("black-hole") ? SEGMENT_BYTES : 0;
+  const payloadBytes = Math.min(Math.max(run.payloadBytes, minPayloadBytes), run.maxDatagramBytes);
+  const minLimit = minHoldbackLimit(payloadBytes, run.maxDatagramBytes);
   return {
     connectionFates,
     sharedBufferBytes: 32 << random.below(4),
     messages,
-    payloadBytes: Math.min(Math.max(run.payloadBytes, minPayloadBytes), run.maxDatagramBytes),
+    payloadBytes,
+    ...(run.holdbackLimit && { holdbackLimit: Math.max(run.holdbackLimit, minLimit) }),
     intervalMaxMs: random.chance(0.7) ? 0 : spreadIntervalMs(messages, run.faultPeriodMs),
   };
 }
@@ -340,6 +343,11 @@ function fragmentCount(payloadBytes: number, maxDatagramBytes: number): number {
   return Math.ceil((payloadBytes + 1) / Math.max(64, maxDatagramBytes - 130));
 }
 
+/** A single message may fill at most half of the hold-back queue. */
+function minHoldbackLimit(payloadBytes: number, maxDatagramBytes: number): number {
+  return 2 * 2 ** Math.ceil(Math.log2(fragmentCount(payloadBytes, maxDatagramBytes)));
+}
+
 /** Draws limits that are small enough for a short run to reach. */
 function drawLimits(
   random: Random,
@@ -347,13 +355,12 @@ function drawLimits(
 ): Partial<GroupLimits> {
   const flipCoin = () => random.chance(0.5);
   const drawPowerOfTwo = (maxExponent: number) => 2 ** (2 + random.below(maxExponent - 1));
-  // A single message may fill at most half of the hold-back queue.
-  const fragments = 2 ** Math.ceil(Math.log2(fragmentCount(payloadBytes, maxDatagramBytes)));
+  const minLimit = minHoldbackLimit(payloadBytes, maxDatagramBytes);
   // The send window is half of the buffer, so this size makes the load span several windows.
   const loadBytes = messages * (payloadBytes + 16);
   const bufferBytes = Math.round(2 * loadBytes / (2 + random.below(8)));
   return {
-    ...(flipCoin() ? { holdbackLimit: Math.max(2 * fragments, drawPowerOfTwo(3)) } : {}),
+    ...(flipCoin() ? { holdbackLimit: Math.max(minLimit, drawPowerOfTwo(3)) } : {}),
     ...(flipCoin() ? { reorderLimit: drawPowerOfTwo(5) } : {}),
     ...(flipCoin() ? { sharedBufferBytes: Math.min(8192, Math.max(1024, bufferBytes)) } : {}),
     ...(flipCoin() ? { gapLimit: 1 + random.below(4) } : {}),

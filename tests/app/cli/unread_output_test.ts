@@ -123,6 +123,9 @@ ioTest("manager, peer and compare: the run completes, and so does the next one",
   const unread = programs.runUnread([...peer, "--name", "a"], reading.promise);
   const other = programs.run([...peer, "--name", "b"]);
   const compare = ["compare", "--manager", place, "--peers", "2", "--messages", "5", "--json"];
+  // The manager's output is unread, and `compare` doesn't wait for it to listen.
+  const list = ["manager", "list", "--manager", place];
+  await poll("the manager", async () => (await runHere(list)).code === 0);
   const first = programs.runUnread(compare, reading.promise);
   await other.event("ended");
   // The peers refuse to take part until the first one has released them.

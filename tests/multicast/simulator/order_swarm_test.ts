@@ -105,3 +105,11 @@ Deno.test("a seed draws the same run for every order, every time", () => {
     }
   }
 });
+
+Deno.test("a drawn message fills at most half of the drawn hold-back queue", () => {
+  for (let seed = 1; seed <= 20_000; seed++) {
+    const { payloadBytes, maxDatagramBytes, holdbackLimit = Infinity } = drawOrderRun(seed, "fifo");
+    const fragments = Math.ceil(payloadBytes / Math.max(64, maxDatagramBytes - 130));
+    assert.ok(2 * fragments <= holdbackLimit, `seed ${seed}`);
+  }
+});
