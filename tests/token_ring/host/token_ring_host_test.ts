@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { pack } from "msgpackr";
+import { encodeValue } from "../../../src/codec/msgpack.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
 import type { LockListener } from "../../../src/token_ring/host/ring_lock.ts";
@@ -352,7 +352,7 @@ ioTest(
     const { group } = await identifyRing(all.machines, LEASE_MS);
     const old = Deno.listenDatagram(other);
     // Version 1, from node 1, with an incarnation and no chosen successor.
-    const hello = pack([1, RingDatagramKind.hello, group, 1, 7, null]);
+    const hello = encodeValue([1, RingDatagramKind.hello, group, 1, 7, null]);
     for (let i = 0; i < 2; i++) await old.send(hello, own);
     old.close();
     const pattern = new RegExp(
