@@ -10,9 +10,10 @@
  *   simulate order --swarm --seed 1 --runs 2000
  * ```
  *
- * Negating or deleting each condition of the view change gives 167 mutants. The swarm finds 128 of
- * them, and 116 with the first 100 seeds: 102 by a violation, 17 by a crash, and 9 by a hang (over
- * 1.5 million events, where the mean is 4,000). These 39 survive, numbered as by `--list`:
+ * At commit 16b4562bb, negating or deleting each condition of the view change gives 167 mutants.
+ * The swarm finds 128 of them, and 116 with the first 100 seeds: 102 by a violation, 17 by a crash,
+ * and 9 by a hang (over 1.5 million events, where the mean is 4,000). These 39 survive, numbered as
+ * by `--list` at that commit, where the file is `succession.ts`:
  *
  * - 28, 58, 84, 88, 207: redundant guards and a constant assertion.
  * - 198: which members count as dead. It is the same for two, and larger views need a majority.
