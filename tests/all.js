@@ -492,6 +492,7 @@ import "./released/durable_test.ts";
 import "./released/passphrase_test.ts";
 import "./released/persistent_test.ts";
 import "./released/protocol_anchors_test.ts";
+import "./released/saved_runs_test.ts";
 import "./report/html_report_test.ts";
 import "./report/linear_order_test.ts";
 import "./report/live_run_test.ts";

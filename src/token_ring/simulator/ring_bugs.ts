@@ -14,7 +14,7 @@ import {
   type TokenRingStatus,
 } from "../protocol/ring_options.ts";
 import { machineIdOf } from "../protocol/start_rule.ts";
-import { isSameList } from "../protocol/state_file.ts";
+import { isSameList, lineName } from "../protocol/state_file.ts";
 import type { Handover } from "../protocol/token_location.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFactory } from "./ring_simulation_options.ts";
@@ -280,7 +280,7 @@ const BUGS: readonly RingBug[] = [
   },
   {
     // correct: a node stores that it has left its earlier lists before it confirms a new one.
-    name: "commitment-forgotten",
+    name: "other-ring-forgotten",
     explanation:
       "a node doesn't store that it has confirmed a new machines file, so after an undone change " +
       "it helps the previous list to grant the lock, although the new list counts on it",
@@ -288,6 +288,15 @@ const BUGS: readonly RingBug[] = [
     makeRing: withOutbox(({ storeListState }) => ({
       storeListState: (state) => state.start !== null && storeListState(state),
     })),
+  },
+  {
+    // correct: only the operator can declare a machine dead.
+    name: "silent-ring-is-gone",
+    explanation:
+      "a node takes the machines of the previous file for dead after waiting for a lease, so " +
+      "during a partition each list has a holder",
+    caughtBy: "exclusion",
+    makeRing: (...args) => new PresumesSilentRingGone(...args),
   },
   {
     // correct: by default, a start needs every machine.
@@ -453,6 +462,18 @@ class JoinsByName extends BuggyRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (message.type !== "started") return super.receive(from, message, now);
     super.receive(from, { ...message, absent: this.options.history!.lines.map(machineIdOf) }, now);
+  }
+}
+
+class PresumesSilentRingGone extends BuggyRing {
+  #givesUpAt: Millis | null = null;
+
+  override tick(now: Millis): void {
+    super.tick(now);
+    this.#givesUpAt ??= now + this.options.leaseMs;
+    if (this.listWait === null || now < this.#givesUpAt) return;
+    this.#givesUpAt = Infinity;
+    this.declareDead(this.removedLines.map(lineName), now);
   }
 }
 
