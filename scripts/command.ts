@@ -1,5 +1,6 @@
 /** Runs a command for a script and collects its output. */
 
+import { signalChild } from "../src/lab/host/launcher.ts";
 import { pause } from "../src/os/pause.ts";
 
 /** How a command ended. */
@@ -42,7 +43,7 @@ export async function runCommand(
   let timedOut = false;
   const timer = limitMs === undefined ? undefined : setTimeout(() => {
     timedOut = true;
-    child.kill("SIGKILL");
+    signalChild(child, "SIGKILL");
   }, limitMs);
   const output = await child.output();
   clearTimeout(timer);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { EXIT_USAGE } from "../../src/cli/exit_codes.ts";
+import { signalChild } from "../../src/lab/host/launcher.ts";
 import { reason, runCommand } from "../command.ts";
 import { UsageError } from "../command_line.ts";
 
@@ -72,7 +73,7 @@ export async function firstFailure(
   let timer: ReturnType<typeof setTimeout> | undefined;
 
   function stop(found: Failure): void {
-    if (failure === null) child.kill("SIGKILL");
+    if (failure === null) signalChild(child, "SIGKILL");
     failure ??= found;
   }
   function restartTimer(): void {
