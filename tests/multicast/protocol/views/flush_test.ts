@@ -19,6 +19,19 @@ function leaveWhileOneLags(order: Order, failureTimeoutMs = 1000): Scene {
   return scene;
 }
 
+/** Two processes join a group of three, while b stays in view 1 because it lacks a message of a. */
+function joinWhileOneLags(order: Order): Scene {
+  const scene = new Scene(3, order);
+  const [a, b] = scene.peers;
+  scene.drop({ from: a, to: b, type: "frame" }, { from: b, type: "want" });
+  scene.multicast(a);
+  const joiners = [scene.add(), scene.add()];
+  for (const { group } of joiners) group.join([a.self]);
+  scene.waitUntil(() => joiners.every(({ group }) => group.view?.members.length === 5));
+  assert.deepEqual([b.group.view!.number, b.log], [1, []]);
+  return scene;
+}
+
 for (const order of ["fifo", "causal", "sequencer"] as const) {
   Deno.test(`${order}: a leaving coordinator fetches the messages of its cut, for the others`, () => {
     const scene = new Scene(3, order);
@@ -71,6 +84,25 @@ for (const order of ["fifo", "causal", "sequencer"] as const) {
     scene.kill(b.id);
     scene.heal();
     scene.waitUntil(() => d.log.length === 1, 1500);
+  });
+
+  Deno.test(`${order}: a member follows the joiners if another member of its view survives`, () => {
+    const scene = joinWhileOneLags(order);
+    const [a, b, c, d, e] = scene.peers;
+    scene.kill(a.id);
+    scene.heal();
+    scene.waitForView(b, c, d, e);
+    assert.deepEqual(b.log, ["0:1"]);
+  });
+
+  Deno.test(`${order}: a member doesn't skip a message that was lost with its view's majority`, () => {
+    const scene = joinWhileOneLags(order);
+    const [a, b, c, d, e] = scene.peers;
+    scene.kill(a.id, c.id);
+    scene.heal();
+    scene.runFor(20_000);
+    assert.deepEqual([b, d, e].map(({ group }) => group.view!.number), [1, 2, 2]);
+    assert.deepEqual([b.log, d.log, e.log], [[], ["0:1"], ["0:1"]]);
   });
 }
 
