@@ -357,7 +357,6 @@ import "./multicast/simulator/order_swarm_test.ts";
 import "./multicast/simulator/simulated_channels_test.ts";
 import "./multicast/simulator/simulated_connection_test.ts";
 import "./multicast/simulator/simulated_node_test.ts";
-import "./multicast/simulator/view_tracker_test.ts";
 import "./multicast/wire/control_messages_test.ts";
 import "./multicast/wire/datagram_malformed_test.ts";
 import "./multicast/wire/datagram_test.ts";

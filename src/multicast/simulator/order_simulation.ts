@@ -104,7 +104,7 @@ export class OrderSimulation extends Simulation {
   readonly #traffic: OrderTraffic;
   readonly #datagrams = new SharedDatagramBuffers();
   readonly #faultFreeTracker = new FaultFreeTracker();
-  readonly #viewTracker: ViewTracker;
+  readonly #viewTracker = new ViewTracker();
   readonly #faultInjector: OrderFaultInjector;
   readonly #ballotFaults: BallotFaults;
   readonly #ballotEvents: BallotEvent[] = [];
@@ -130,7 +130,6 @@ export class OrderSimulation extends Simulation {
     const membershipOptions = this.#membershipOptions = resolveMembershipOptions(options);
     const slotCount = countSlots(size, membershipOptions);
     this.#options = options;
-    this.#viewTracker = new ViewTracker(options.order);
     this.#hasFixedMembership = membershipOptions.failureTimeoutMs === null;
     this.#observer = observer;
     // With small protocol limits, the load needs many round trips, so allow time for them.

@@ -1,7 +1,6 @@
 /** Tracks the view of each simulated process, and whether the group still has a quorum. */
 
-import { ORDER_TRAITS } from "../../base/order_traits.ts";
-import type { Order, ProcessId } from "../../base/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 
@@ -12,8 +11,6 @@ type InstalledView = Extract<ViewSyncEvent, { readonly type: "view" }>;
  * merely suspect it, or if it is permanently isolated, it is `unreachable`.
  */
 export type MemberStatus = "alive" | "leaving" | "proven-dead" | "unreachable";
-
-type GetStatus = (member: Member, view: readonly Member[]) => MemberStatus;
 
 /**
  * Returns whether the survivors must make progress: either they are a majority, or the view has two
@@ -32,15 +29,9 @@ function mustMakeProgress(
 export class ViewTracker {
   readonly #currentViews = new Map<ProcessId, InstalledView>();
   #newestView: InstalledView | null = null;
-  /** Whether a member may have to fetch messages from others before it can end a view. */
-  readonly #needsFlush: boolean;
 
   /** The number of times that a live process was excluded. */
   exclusionCount = 0;
-
-  constructor(order: Order) {
-    this.#needsFlush = ORDER_TRAITS[order].heldBy !== "all";
-  }
 
   /** The number of view changes. */
   get changeCount(): number {
@@ -76,16 +67,17 @@ export class ViewTracker {
    * previous view have to decide on the next view again. So both views need a quorum, with and
    * without the members that are leaving.
    */
-  canMakeProgress(reachable: readonly ProcessId[], getStatus: GetStatus): boolean {
+  canMakeProgress(
+    reachable: readonly ProcessId[],
+    getStatus: (member: Member, view: readonly Member[]) => MemberStatus,
+  ): boolean {
     const latestReachableView = reachable.reduce<InstalledView | null>((best, p) => {
       const view = this.#currentViews.get(p);
       return view !== undefined && view.number > (best?.number ?? 0) ? view : best;
     }, null);
     if (latestReachableView === null) return false;
-    return [latestReachableView, this.#newestView!].every(({ number, members }) => {
-      const statuses = members.map((member) =>
-        this.#isStuckInFlush(member, number, getStatus) ? "unreachable" : getStatus(member, members)
-      );
+    return [latestReachableView, this.#newestView!].every(({ members }) => {
+      const statuses = members.map((member) => getStatus(member, members));
       const count = (status: MemberStatus) =>
         statuses.filter((candidate) => candidate === status).length;
       const alive = count("alive");
@@ -94,21 +86,5 @@ export class ViewTracker {
       return mustMakeProgress(members.length, alive + leaving, provenDead) &&
         (alive === 0 || mustMakeProgress(members.length - leaving, alive, provenDead));
     });
-  }
-
-  /**
-   * Returns whether a member may never reach the view with this number, because the messages that
-   * end its own view are lost. That takes the death of half of its view, including all members that
-   * had moved on. Joiners can't help, since they have only the state.
-   */
-  #isStuckInFlush(member: Member, viewNumber: number, getStatus: GetStatus): boolean {
-    const view = this.#currentViews.get(member.id);
-    if (!this.#needsFlush || view === undefined || view.number >= viewNumber) return false;
-    const survivors = view.members.filter((other) =>
-      ["alive", "leaving"].includes(getStatus(other, view.members))
-    );
-    return survivors.some(({ id }) => id === member.id) &&
-      2 * survivors.length <= view.members.length &&
-      survivors.every(({ id }) => (this.#currentViews.get(id)?.number ?? 0) <= view.number);
   }
 }

@@ -58,6 +58,12 @@ export interface ViewChangeContext {
    * @default {false}
    */
   readonly isLarge?: boolean;
+  /**
+   * Whether a member may lack segments up to the cut.
+   *
+   * @default {false}
+   */
+  readonly needsFlush?: boolean;
 }
 
 /** The part of the failure detector that a coordinator consults. */
@@ -90,6 +96,9 @@ const MAX_RETRY_MS: Millis = 250;
 /** The replies are the only heartbeats of the members that the coordinator doesn't monitor. */
 const MAX_RETRY_HEARTBEATS = 4;
 
+/** How long joiners wait for a member that is still heard, but doesn't complete its flush. */
+const MAX_FLUSH_WAIT_MS: Millis = 2000;
+
 /** One member's part in a view change, as both acceptor and coordinator. */
 export class ViewChange {
   readonly #view: Pick<View, "members">;
@@ -113,6 +122,7 @@ export class ViewChange {
   /** Since when the promises for `#ownBallot` have been a quorum; Infinity while they aren't. */
   #quorumSince: Millis = Infinity;
   #proposal: Successor | null = null;
+  #proposedAt: Millis = -Infinity;
   /**
    * The latest ballot in which this member proposed a new value, rather than repeating an accepted
    * one.
@@ -242,7 +252,7 @@ export class ViewChange {
     this.#acceptPending(now);
     if (!this.isCoordinating) return;
     if (this.#proposal === null) this.#propose(now);
-    if (this.#proposal !== null && this.isDecided(this.#proposal)) {
+    if (this.#proposal !== null && this.isDecided(this.#proposal) && !this.#awaitsFlush(now)) {
       this.decision = this.#proposal;
       this.isDecider = true;
       return;
@@ -382,6 +392,7 @@ export class ViewChange {
     if (!this.#context.fetchUpToCut(successor, sourcesOf, now)) return;
     if (this.#highestAccepted(this.#promises) === null) this.#newValueBallot = this.#ownBallot;
     this.#proposal = successor;
+    this.#proposedAt = now;
     this.#accept(this.#ownBallot, successor);
     this.#acceptors.add(this.#self);
     this.#retryTimer.restart();
@@ -420,6 +431,21 @@ export class ViewChange {
       (2 * stayingAcceptors.length > stayingMembers.length ||
         (stayingAcceptors.length > 0 && allReachableAccepted) ||
         stayingMembers.every((p) => this.#detector.hasCrashed(p)));
+  }
+
+  /**
+   * Whether to delay a decision that admits joiners. They get only the state, so they can't supply
+   * segments. If the acceptors were a minority of the next view, their crash would leave a majority
+   * in which some members can never install that view.
+   */
+  #awaitsFlush(now: Millis): boolean {
+    const proposal = this.replaceableProposal;
+    if (!this.#context.needsFlush || proposal === null) return false;
+    const staying = this.#stayingMembers(proposal);
+    const acceptedCount = staying.filter((p) => this.#acceptors.has(p)).length;
+    const hasJoiners = proposal.members.length > staying.length;
+    return hasJoiners && acceptedCount < staying.length &&
+      2 * acceptedCount <= proposal.members.length && now < this.#proposedAt + MAX_FLUSH_WAIT_MS;
   }
 
   /** Returns the members of this view that are also in the next one. */

@@ -237,6 +237,7 @@ export class ViewProcess implements GroupOutbox {
       },
       mayContinue: (survivors) => mayContinue(this.#describeMinority(survivors)),
       isLarge,
+      needsFlush: !this.#isCutHeldByAll,
     }, this.#detector);
     this.#deliveredInView = view.members.map(() => 0);
     this.#receivedInView = view.members.map(() => 0);

@@ -19,16 +19,14 @@ function leaveWhileOneLags(order: Order, failureTimeoutMs = 1000): Scene {
   return scene;
 }
 
-/** Two processes join a group of three, while b stays in view 1 because it lacks a message of a. */
+/** Two processes ask to join a group of three, while b lacks a message of a and can't fetch it. */
 function joinWhileOneLags(order: Order): Scene {
   const scene = new Scene(3, order);
   const [a, b] = scene.peers;
   scene.drop({ from: a, to: b, type: "frame" }, { from: b, type: "want" });
   scene.multicast(a);
-  const joiners = [scene.add(), scene.add()];
-  for (const { group } of joiners) group.join([a.self]);
-  scene.waitUntil(() => joiners.every(({ group }) => group.view?.members.length === 5));
-  assert.deepEqual([b.group.view!.number, b.log], [1, []]);
+  for (const { group } of [scene.add(), scene.add()]) group.join([a.self]);
+  scene.waitUntilSent({ from: a, type: "propose" });
   return scene;
 }
 
@@ -86,23 +84,24 @@ for (const order of ["fifo", "causal", "sequencer"] as const) {
     scene.waitUntil(() => d.log.length === 1, 1500);
   });
 
-  Deno.test(`${order}: a member follows the joiners if another member of its view survives`, () => {
+  Deno.test(`${order}: a slow member and two joiners continue if the other members crash`, () => {
     const scene = joinWhileOneLags(order);
     const [a, b, c, d, e] = scene.peers;
-    scene.kill(a.id);
-    scene.heal();
-    scene.waitForView(b, c, d, e);
-    assert.deepEqual(b.log, ["0:1"]);
-  });
-
-  Deno.test(`${order}: a member doesn't skip a message that was lost with its view's majority`, () => {
-    const scene = joinWhileOneLags(order);
-    const [a, b, c, d, e] = scene.peers;
+    const healsAt = scene.now + 500;
+    const areAdmitted = () => [d, e].every(({ group }) => group.view?.members.length === 5);
+    scene.waitUntil(() => areAdmitted() || scene.now >= healsAt);
+    if (!areAdmitted()) scene.heal();
+    scene.waitUntil(areAdmitted);
     scene.kill(a.id, c.id);
     scene.heal();
-    scene.runFor(20_000);
-    assert.deepEqual([b, d, e].map(({ group }) => group.view!.number), [1, 2, 2]);
-    assert.deepEqual([b.log, d.log, e.log], [[], ["0:1"], ["0:1"]]);
+    scene.waitForView(b, d, e);
+    assert.deepEqual([b.log, d.log, e.log], [["0:1"], ["0:1"], ["0:1"]]);
+  });
+
+  Deno.test(`${order}: a member that can never fetch its segments doesn't keep joiners out`, () => {
+    const scene = joinWhileOneLags(order);
+    const [, , , d, e] = scene.peers;
+    scene.waitUntil(() => d.log.length === 1 && e.log.length === 1, 3000);
   });
 }
 
