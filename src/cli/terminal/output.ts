@@ -8,6 +8,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { EXIT_FAILURE } from "../exit_codes.ts";
 import type { ByteSource } from "./line_reader.ts";
 import { OutputQueue } from "./output_queue.ts";
 import type { Streams } from "./streams.ts";
@@ -32,6 +33,7 @@ export class Output {
   readonly #streams: Streams;
   readonly #closeController = new AbortController();
   #isCloseWatched = false;
+  #isTruncated = false;
   readonly #encoder = new TextEncoder();
   /** Sinks whose reader has closed them. Further output to these sinks is dropped. */
   readonly #closedSinks = new Set<ByteSink>();
@@ -74,12 +76,24 @@ export class Output {
 
   /**
    * Returns `code`, or the code for SIGPIPE or SIGHUP if the command stopped because its output
-   * lost its reader.
+   * lost its reader. A command whose output was truncated has failed.
    */
   exitCode(code: number): number {
+    if (this.#isTruncated) return EXIT_FAILURE;
     const { aborted, reason } = this.#closeController.signal;
     if (!aborted || !this.#isCloseWatched || code > 128) return code;
     return 128 + (reason === HANG_UP ? SIGHUP : SIGPIPE);
+  }
+
+  /** Whether stdout's reader fell so far behind that a result couldn't be queued. */
+  get isTruncated(): boolean {
+    return this.#isTruncated;
+  }
+
+  /** Records that stdout lacks a result, and stops the command. What is queued is still written. */
+  truncate(): void {
+    this.#isTruncated = true;
+    this.#closeController.abort();
   }
 
   /** Whether the stream was a terminal at startup. */

@@ -18,6 +18,7 @@
 
 import { setImmediate } from "node:timers";
 import { styleText } from "node:util";
+import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { truncateToWidth } from "../../text/display_width.ts";
 import { relayedStreams } from "../lab_relay.ts";
@@ -66,13 +67,14 @@ type Level = "info" | "warn" | "error";
 const ERASE_LINE = "\r\x1b[K";
 
 /**
- * If more output than this is queued for a reader at the end of a turn of the event loop, further
- * lines are dropped and counted. Within a turn nothing is written, so the reader isn't at fault.
+ * A stream overflows if more than this is queued for it at the end of a turn of the event loop.
+ * Within a turn nothing is written, so the reader isn't at fault. The limit of stdout leaves room for
+ * all the rumors that a gossip node gets when it starts.
  */
-export const MAX_QUEUED_BYTES = 16 * 2 ** 20;
+export const MAX_QUEUED_BYTES = { stdout: 256 * 2 ** 20, stderr: 16 * 2 ** 20 } as const;
 
 /** While more than this is queued for stdout, input waits, so that a script can't fill the queue. */
-const INPUT_HIGH_WATER_BYTES = MAX_QUEUED_BYTES / 4;
+const INPUT_HIGH_WATER_BYTES = 4 * 2 ** 20;
 
 /**
  * The longest that a line of input waits for stdout's reader. The reader may be a program that writes
@@ -102,8 +104,9 @@ export interface Footer {
 
 /**
  * A command's output, both human-readable and JSON. No method blocks on a slow reader: output is
- * queued. When the queue is full, further lines are dropped and their number is printed instead.
- * Commands that can apply backpressure call {@linkcode Terminal.waitForRoom}.
+ * queued. If stdout overflows, it ends there, and the command fails. If stderr overflows, further
+ * lines are dropped and their number is printed instead. Commands that can apply backpressure call
+ * {@linkcode Terminal.waitForRoom}.
  *
  * When stdout loses its reader (`| head`, a closed terminal window), further output to it is
  * dropped, and {@linkcode Terminal.closed} signals the command to finish. The same happens when
@@ -120,7 +123,7 @@ export class Terminal {
   readonly #logFormat: LogFormat;
   readonly #streams: Streams;
   readonly #output: Output;
-  /** The number of dropped lines not yet reported, per sink. */
+  /** The number of lines dropped since a sink overflowed. Other sinks have no entry. */
   readonly #droppedLines = new Map<ByteSink, number>();
   /** The sinks whose queue has exceeded its limit in this turn. */
   readonly #overflowingSinks = new Set<ByteSink>();
@@ -441,11 +444,15 @@ export class Terminal {
     this.#output.write(stream, text);
   }
 
-  /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
+  /** Returns whether the queue has room for the text. */
   #admitOrDrop(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
+    const isStdout = stream === this.#streams.stdout;
+    // The command is stopping, and must be able to say why even if both streams share a queue.
+    if (this.#output.isTruncated) return !isStdout;
     const droppedLines = this.#droppedLines.get(stream);
     if (droppedLines !== undefined) {
-      this.#droppedLines.set(stream, droppedLines + countLines(text));
+      if (!isStdout) this.#droppedLines.set(stream, droppedLines + countLines(text));
+      else if (text.length > 0) this.#truncateOutput();
       return false;
     }
     if (this.#isFull(stream) && !this.#overflowingSinks.has(stream)) {
@@ -459,24 +466,28 @@ export class Terminal {
   }
 
   #isFull(stream: ByteSink): boolean {
-    return this.#output.queuedBytes(stream) > MAX_QUEUED_BYTES;
+    return this.#output.queuedBytes(stream) > this.#maxQueuedBytes(stream);
   }
 
-  /** Drops lines until the queue is half empty, and then reports their number. */
+  #maxQueuedBytes(stream: ByteSink): number {
+    return MAX_QUEUED_BYTES[stream === this.#streams.stdout ? "stdout" : "stderr"];
+  }
+
+  /** Admits no lines until the queue is half empty, and then reports how many were dropped. */
   async #dropLines(stream: ByteSink & MaybeTerminal): Promise<void> {
     this.#droppedLines.set(stream, 0);
-    await this.#output.drainTo(MAX_QUEUED_BYTES / 2, stream);
+    await this.#output.drainTo(this.#maxQueuedBytes(stream) / 2, stream);
     const lineCount = this.#droppedLines.get(stream)!;
     this.#droppedLines.delete(stream);
     if (lineCount === 0) return this.#emit(stream, "");
-    const note = `${lineCount} ${
-      lineCount === 1 ? "line" : "lines"
-    } dropped: the output wasn't being read`;
-    const isJsonOutput = this.json && stream === this.#streams.stdout;
-    if (isJsonOutput) {
-      this.#emit(stream, `${JSON.stringify({ event: "omitted", lines: lineCount })}\n`);
-      this.warn(note); // A program that picks out the events it knows would never notice.
-    } else this.#printLine(stream, `[${note}]`, { level: "warn" });
+    const note = `[${plural(lineCount, "line")} dropped: the output wasn't being read]`;
+    this.#printLine(stream, note, { level: "warn" });
+  }
+
+  #truncateOutput(): void {
+    this.#output.truncate();
+    const limit = `${MAX_QUEUED_BYTES.stdout / 2 ** 20} MiB`;
+    this.error(`the output ends early, because ${limit} of it are unread: redirect it to a file`);
   }
 }
 

@@ -191,35 +191,64 @@ Deno.test("rapid notices on a stderr of their own are batched, and a drain write
   assert.equal(streams.read.stdout, "free\n".repeat(300));
 });
 
-for (const json of [true, false]) {
-  const how = json ? "an event" : "a line";
-  Deno.test(`with a full queue, lines are dropped, and ${how} reports how many`, async () => {
-    const streams = new SlowStreams(false);
-    const terminal = terminalOn(streams, { json });
-    const line = "x".repeat(2 ** 20);
-    const print = (text: string) => json ? terminal.event({ text }) : terminal.print(text);
-    const fitting = MAX_QUEUED_BYTES / 2 ** 20 + 1;
-    for (let i = 0; i < fitting + 3; i++) {
-      print(line);
-      await nextTurn();
-    }
-    terminal.write("one\ntwo\n");
+const MIB_LINE = "x".repeat(2 ** 20);
+
+/** Prints one line of a mebibyte in each turn. */
+async function printLines(count: number, print: (text: string) => void): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    print(MIB_LINE);
+    await nextTurn();
+  }
+}
+
+Deno.test("a slow reader gets every result, and the command succeeds", async () => {
+  const streams = new SlowStreams(false);
+  const terminal = terminalOn(streams, { json: true });
+  await printLines(40, (text) => terminal.event({ text }));
+  streams.open("stdout", "stderr");
+  await terminal.drain();
+  assert.equal(streams.read.stdout.split("\n").length - 1, 40);
+  assert.equal(terminal.exitCode(0), 0);
+});
+
+for (const isMerged of [false, true]) {
+  const where = isMerged ? "the same stream" : "stderr";
+  Deno.test(`stdout ends when its queue is full, and the command fails on ${where}`, async () => {
+    const streams = new SlowStreams(isMerged);
+    const terminal = terminalOn(streams, { json: true });
+    const fitting = MAX_QUEUED_BYTES.stdout / 2 ** 20 + 1;
+    await printLines(fitting, (text) => terminal.event({ text }));
+    assert.ok(!terminal.closed.aborted);
+    terminal.event({ text: "the first that is lost" });
+    assert.ok(terminal.closed.aborted);
     streams.open("stdout", "stderr");
     await terminal.drain();
-    print("after that");
+    terminal.event({ text: "after the gap" });
     await terminal.drain();
-    const lines = streams.read.stdout.split("\n");
-    const [omitted, last, end] = lines.slice(fitting);
-    assert.ok(lines.slice(0, fitting).every((each) => each.includes(line)));
-    assert.equal(
-      omitted,
-      json ? '{"event":"omitted","lines":5}' : "[5 lines dropped: the output wasn't being read]",
-    );
-    assert.deepEqual([last, end], [json ? '{"text":"after that"}' : "after that", ""]);
-    const warning = "m: warning: 5 lines dropped: the output wasn't being read\n";
-    assert.equal(streams.read.stderr, json ? warning : "");
+    const lines = streams.screen.split("\n").slice(0, -1);
+    assert.equal(lines.filter((line) => line.length > MIB_LINE.length).length, fitting);
+    assert.equal(lines.length, fitting + 1);
+    assert.ok(streams.screen.includes("the output ends early, because 256 MiB of it are unread"));
+    assert.deepEqual([terminal.exitCode(0), terminal.exitCode(141)], [1, 1]);
   });
 }
+
+Deno.test("when stderr's queue is full, notices are dropped and counted", async () => {
+  const streams = new SlowStreams(false);
+  const terminal = terminalOn(streams);
+  const fitting = MAX_QUEUED_BYTES.stderr / 2 ** 20 + 1;
+  await printLines(fitting + 3, (text) => terminal.notice(text));
+  streams.open("stderr");
+  await terminal.drain();
+  terminal.notice("after that");
+  await terminal.drain();
+  assert.deepEqual(streams.read.stderr.split("\n").slice(fitting), [
+    "[3 lines dropped: the output wasn't being read]",
+    "after that",
+    "",
+  ]);
+  assert.equal(terminal.exitCode(0), 0);
+});
 
 function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
@@ -254,7 +283,7 @@ function script(lineCount: number): Streams["stdin"] {
   return { isTerminal: () => false, read };
 }
 
-/** Together, these are well over the queue's limit. */
+/** Together, these are well over the size at which input waits. */
 const MANY_LINES = Array.from({ length: 12_000 }, (_, i) => `${i}`.padEnd(2000));
 
 function assertComplete(lines: string[]): void {
@@ -276,9 +305,11 @@ Deno.test("a file keeps up with a program that prints a lot in every turn", asyn
 Deno.test("a reply that is larger than the queue's limit is written whole", async () => {
   const streams = oneWritePerTurn();
   const terminal = terminalOn(streams);
-  for (const line of MANY_LINES) terminal.print(line);
+  const count = MAX_QUEUED_BYTES.stdout / 2 ** 20 + 3;
+  for (let i = 0; i < count; i++) terminal.print(MIB_LINE);
   await terminal.drain();
-  assertComplete(streams.lines());
+  assert.equal(streams.lines().length, count);
+  assert.equal(terminal.exitCode(0), 0);
 });
 
 Deno.test("a script waits for a slow reader of its replies", async () => {
@@ -298,20 +329,21 @@ Deno.test("a script whose replies are never read runs to its end", async () => {
 });
 
 Deno.test("the last drain includes the number of dropped lines", async () => {
-  const streams = oneWritePerTurn();
+  const { stdin, stdout: stderr, stderr: stdout, lines } = oneWritePerTurn();
+  const streams = { stdin, stdout, stderr };
   const terminal = terminalOn(streams);
-  for (const line of MANY_LINES) terminal.print(line);
+  for (const line of MANY_LINES) terminal.notice(line);
   await nextTurn();
-  terminal.print("summary");
+  terminal.notice("summary");
   await terminalOn(streams).drain();
-  assert.match(streams.lines().at(-1)!, /^\[\d+ lines? dropped/);
+  assert.match(lines().at(-1)!, /^\[\d+ lines? dropped/);
 });
 
 Deno.test("a command that applies backpressure loses nothing", async () => {
   const streams = new SlowStreams(false);
   const terminal = terminalOn(streams);
   const stop = new AbortController();
-  terminal.print("x".repeat(MAX_QUEUED_BYTES));
+  terminal.print(MIB_LINE);
   const room = terminal.waitForRoom(stop.signal);
   stop.abort();
   await room; // An aborted caller doesn't wait.
@@ -319,7 +351,7 @@ Deno.test("a command that applies backpressure loses nothing", async () => {
   await terminal.waitForRoom(new AbortController().signal);
   terminal.print("all");
   await terminal.drain();
-  assert.equal(streams.read.stdout.length, MAX_QUEUED_BYTES + "\nall\n".length);
+  assert.equal(streams.read.stdout.length, MIB_LINE.length + "\nall\n".length);
 });
 
 Deno.test("a reader that closes late still determines the exit code", async () => {
