@@ -31,7 +31,7 @@ export const VERBS = {
   logs: "print the processes' output, from all hosts or from one",
   fetch: "fetch the results of the latest run again",
   stop: "stop the current run, and fetch its results so far",
-  down: "stop everything that up and run have started, and remove it from the hosts",
+  down: "fetch any new results, stop everything that up and run have started, and remove it",
   install: "prepare ~/mpcomm-assignments on each host, and print what to type for each assignment",
 };
 

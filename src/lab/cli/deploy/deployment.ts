@@ -75,7 +75,7 @@ export class Deployment {
     // Remove the compare host's deployment last, because it holds the record that the results have
     // been fetched.
     for (const batch of [hosts.filter((host) => host !== compare), [compare]]) {
-      await this.down(batch).catch((error) => {
+      await this.#remove(batch).catch((error) => {
         printFailures(error, this.#terminal);
         exitCode ||= EXIT_FAILURE;
       });
@@ -181,15 +181,32 @@ export class Deployment {
     return await this.#printPerHost("log", hosts, (deployed) => deployed.readLogs());
   }
 
+  /** Fetches any results that exist only on the hosts, and then removes the deployments. */
+  async down(): Promise<number> {
+    await this.#remove(this.#hosts.inventory.hosts);
+    return 0;
+  }
+
   /**
    * Stops all processes and removes the deployments, except for parts that other inventories use.
    *
    * @param isExplicit Whether this is a regular `down` rather than a rollback. A rollback reports
    * only the removals.
    */
-  async down(hosts = this.#hosts.inventory.hosts, isExplicit = true): Promise<number> {
+  async #remove(hosts: readonly InventoryHost[], isExplicit = true): Promise<void> {
+    // The results include the logs of all hosts, so nothing is removed before they are fetched.
+    const inspections = new Map(hosts.map((host) => [host, this.#hosts.inspect([host])]));
+    await Promise.allSettled(inspections.values());
+    for (const [host, inspection] of inspections) {
+      // A host that can't be inspected is reported below, and keeps its files.
+      const state = (await inspection.catch(() => null))?.get(host);
+      if (state?.run?.fetchState !== "unfetched" || state.otherOwners.has("compare")) continue;
+      await (state.running.has("compare")
+        ? this.#runs.stop(host)
+        : this.#runs.fetch("fetched", host));
+    }
     await this.#hosts.forEachHost(hosts, async (deployed, host) => {
-      const state = await deployed.inspect();
+      const state = (await inspections.get(host)!).get(host)!;
       const remainingOwners = state === null ? new Map() : await deployed.remove();
       if (state !== null && remainingOwners.size === 0) {
         this.#hosts.printNotice(host, "removed ~/mpcomm-deploy");
@@ -204,7 +221,6 @@ export class Deployment {
         );
       }
     });
-    return 0;
   }
 
   /** Installs mpcomm on the hosts and checks them, without starting or stopping any process. */
@@ -264,7 +280,7 @@ export class Deployment {
     if (newHosts.length < hosts.length) {
       this.#terminal.warn('earlier deployments were kept ("down" removes them)');
     }
-    await this.down(newHosts, false).catch((error) => printFailures(error, this.#terminal));
+    await this.#remove(newHosts, false).catch((error) => printFailures(error, this.#terminal));
   }
 
   /** Queries each host and prints the results in inventory order. Returns the exit code. */

@@ -14,6 +14,7 @@ import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
 import type { Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
 import { forEachHost, hostFailure, printFailures } from "../inventory/host_failures.ts";
+import type { InventoryHost } from "../inventory/inventory_file.ts";
 import {
   checkRunOwnership,
   type DeploymentHosts,
@@ -74,20 +75,22 @@ export class DeploymentRuns {
   }
 
   /** Stops the current run, and fetches its results so far. */
-  async stop(): Promise<number> {
-    const { compare } = this.#hosts.inventory;
+  async stop(compare: InventoryHost = this.#hosts.inventory.compare): Promise<number> {
     const deployments = await this.#hosts.inspect([compare]);
     const isRunning = deployments.get(compare)?.running.has("compare");
     if (isRunning) checkRunOwnership(compare, deployments);
     this.#hosts.printNotice(compare, isRunning ? "stopping the run" : "no run is in progress");
     if (!isRunning) return 0;
     await this.#hosts.forEachHost([compare], (deployed) => deployed.stop("compare"));
-    return await this.fetch();
+    return await this.fetch("fetched", compare);
   }
 
   /** Fetches the results of the latest run, and marks them as fetched on the compare host. */
-  async fetch(fetchState: DeployedRun["fetchState"] = "fetched"): Promise<number> {
-    const { file, hosts, compare } = this.#hosts.inventory;
+  async fetch(
+    fetchState: DeployedRun["fetchState"] = "fetched",
+    compare: InventoryHost = this.#hosts.inventory.compare,
+  ): Promise<number> {
+    const { file, hosts } = this.#hosts.inventory;
     const deployments = await this.#hosts.inspect([compare]);
     const { run = null, running } = deployments.get(compare) ?? {};
     if (run === null) throw hostFailure(compare, "no run has been started");

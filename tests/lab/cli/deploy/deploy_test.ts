@@ -197,6 +197,37 @@ test("deploy all takes down only the processes that it started", 3, async (site)
   assert.equal(site.deployed(), "b");
 });
 
+test("down fetches results first, and removes nothing if it can't", 2, async (site) => {
+  await site.deploy(0, "up");
+  await using run = site.startProcess("run", ...WAITING);
+  await run.output(/^option: 9$/m);
+  run.kill("SIGKILL");
+  await site.endRun(3);
+  const tar = `${site.hosts.folder}/bin/tar`;
+  await Deno.writeTextFile(tar, "#!/bin/sh\necho 'tar: disk full' >&2; exit 2\n", { mode: 0o755 });
+  assert.match((await site.deploy(1, "down")).stderr, /a: tar: disk full$/m);
+  assert.equal(site.deployed(), "ab");
+  await Deno.remove(tar);
+  await site.deploy(0, "down");
+  assert.equal(site.deployed(), "");
+  const [results] = site.results(1);
+  assert.equal(await Deno.readTextFile(`${results}/code`), "3\n");
+  assert.match(await Deno.readTextFile(`${results}/hosts/b.log`), /^peer: peer --manager /);
+});
+
+test("down fetches a run in progress, also from a host whose role has moved", 2, async (site) => {
+  await site.deploy(0, "up");
+  await using run = site.startProcess("run", ...WAITING);
+  await run.output(/^option: 9$/m);
+  run.kill("SIGKILL");
+  const inventory = await site.hosts.read();
+  const moved = inventory.replace("manager,compare,peer", "manager,peer");
+  await site.hosts.write(moved.replace(/^(b .*)peer/m, "$1compare,peer"));
+  assert.match((await site.deploy(0, "down")).stderr, /^a: stopping the run\nresults: /m);
+  assert.equal(site.deployed(), "");
+  assert.match(await Deno.readTextFile(`${site.results(1)[0]}/table.txt`), /^option: 9$/m);
+});
+
 test("inventories that share hosts touch only their own processes", 3, async (site) => {
   const three = await site.hosts.read();
   const [port] = /(?<=manager-port=)\d+/.exec(three)!;
