@@ -99,6 +99,7 @@ import "./compare/host/comparison_test.ts";
 import "./compare/host/group_run_test.ts";
 import "./compare/host/live_server_test.ts";
 import "./coordinator/cli/coordinator_test.ts";
+import "./coordinator/cli/missing_store_test.ts";
 import "./coordinator/cli/store_option_test.ts";
 import "./coordinator/host/active_coordinator_test.ts";
 import "./coordinator/host/coordinator_host_test.ts";

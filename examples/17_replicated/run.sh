@@ -42,8 +42,10 @@ routes=$(three $((base + 8)) nats://)
 coordinators=$(three $((base + 12)))
 
 export GOMAXPROCS=1 # Avoids a race at the start of NATS 2.10.23 to 2.10.29.
-config=nats.conf
-nats-server -t -c $config >/dev/null 2>&1 || config=/dev/null # Before 2.10, it can't sync.
+export XDG_STATE_HOME="$dir" # Each run has a new store.
+config=nats.conf level=disk
+# Before 2.10, NATS can't sync.
+nats-server -t -c $config >/dev/null 2>&1 || config=/dev/null level=majority
 for i in 1 2 3; do
   start "server$i" nats-server -c $config --jetstream --store_dir "$dir/n$i" --name "n$i" \
     --addr 127.0.0.1 --port $((base + i)) --http_port $((base + 4 + i)) \
@@ -53,7 +55,7 @@ done
 for i in 1 2 3; do # One after the other, so the first one leads.
   grep -q 'in use' "$dir"/*.out && { sh "$0"; exit; }
   start "coordinator$i" mpcomm coordinator --listen "127.0.0.1:$((base + 12 + i))" --td 600 \
-    --store "nats://$servers" --monitor "$monitors"
+    --store "nats://$servers" --monitor "$monitors" --acknowledge $level
   until_says 'leads|in use' "$dir/coordinator$i.out"
 done
 mpcomm coordinator status --coordinator "$coordinators" | grep '^Acknowledged'

@@ -17,6 +17,9 @@ export const OLD_SERVER = await findServer(["/usr/sbin/nats-server"])
 /** Whether the first one knows `sync_interval`. */
 export const CAN_SYNC = NATS_SERVER !== null && !/^2\.\d\./.test(NATS_SERVER.version);
 
+/** Lets a coordinator run without proof that the servers sync. */
+export const WITHOUT_SYNC = ["--acknowledge", "majority"];
+
 /**
  * NATS 2.10.23 to 2.10.29 has a race at every start that can leave a server mute in Raft. One thread
  * avoids it.
@@ -79,6 +82,7 @@ export class NatsCluster implements AsyncDisposable {
   readonly servers: ServerProcess[] = [];
   readonly #folder: string;
   readonly #routes: readonly Address[];
+  readonly #syncs: boolean;
 
   /**
    * Starts them, with their stores in a folder that they remove in the end. Resolves when they have
@@ -87,7 +91,7 @@ export class NatsCluster implements AsyncDisposable {
   static async start(options: ClusterOptions = {}, parent?: string): Promise<NatsCluster> {
     return await poll("complete NATS cluster", async () => {
       await using stack = new AsyncDisposableStack();
-      const cluster = stack.use(new NatsCluster(options.size ?? 3, parent));
+      const cluster = stack.use(new NatsCluster(options, parent));
       await Promise.all(cluster.addresses.map((_, i) => cluster.startServer(i, options)));
       if (cluster.servers.length > 1 && !await cluster.#isWhole()) return null;
       stack.move();
@@ -95,7 +99,8 @@ export class NatsCluster implements AsyncDisposable {
     });
   }
 
-  private constructor(size: number, dir: string | undefined) {
+  private constructor({ size = 3, syncs = CAN_SYNC }: ClusterOptions, dir: string | undefined) {
+    this.#syncs = syncs;
     const addresses = () => freePorts(size).map((port) => ({ host: "127.0.0.1", port }));
     this.#folder = Deno.makeTempDirSync({ prefix: "mpcomm-nats-", ...(dir ? { dir } : {}) });
     this.addresses = addresses();
@@ -126,9 +131,16 @@ export class NatsCluster implements AsyncDisposable {
     return `nats://${this.addresses.map(formatAddress).join(",")}${name && "/"}${name}`;
   }
 
-  /** The options of a coordinator with this store. */
-  words(name = ""): string[] {
-    return ["--store", this.url(name), "--monitor", this.monitors.map(formatAddress).join(",")];
+  /** The options of a coordinator with this store. `level` is for `--acknowledge`. */
+  words(name = "", level: string | null = this.#syncs ? null : "majority"): string[] {
+    const monitors = this.monitors.map(formatAddress).join(",");
+    return [
+      "--store",
+      this.url(name),
+      "--monitor",
+      monitors,
+      ...level ? ["--acknowledge", level] : [],
+    ];
   }
 
   /** Starts a server that doesn't run, with what it had stored. Resolves when it takes connections. */

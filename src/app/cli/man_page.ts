@@ -111,7 +111,8 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
 
 /** Files that mpcomm writes or reads by default. */
 const FILES: readonly TermDefinition[] = [
-  ["./coordinator.db", "The SQLite store of a coordinator, unless --store names another file."],
+  ["coordinator.db", "The SQLite store of a coordinator, beside its config file, unless --store names another."],
+  ["~/.local/state/mpcomm/coordinator/", "Where each coordinator last had its store."],
   [
     "~/.local/state/mpcomm/tokenring/RING-NAME.json",
     "The vote of a node of a token ring. It must survive restarts.",

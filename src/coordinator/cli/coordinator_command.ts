@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
@@ -28,19 +28,18 @@ const parser = merge(
         "network address)",
     ),
     td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
-    store: defaulted(
+    store: maybe(
       "--store",
       storeLocationParser(),
-      DEFAULT_STORE,
-      "Where messages and members are stored: a file, created if it doesn't exist; " +
+      "Where messages and members are stored: a file, created at the first start; " +
         "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +
-        "can share; or :memory:",
+        `can share; or :memory: (default: ${DEFAULT_STORE} beside CONFIG, or else in this folder)`,
     ),
     acknowledge: maybe(
       "--acknowledge",
       word({ metavar: "LEVEL", noun: "level", keywords: ["disk", "majority"] }),
       "Refuse to run unless acknowledged messages are on disk, or at least on a majority of the " +
-        "NATS servers (default: accept the store's level, and report it)",
+        "NATS servers (default: disk, unless the store is :memory:)",
     ),
     fresh: toggle(["--fresh"], "Delete all members and messages from the store first"),
   }),
@@ -77,8 +76,8 @@ export const command: Command<CoordinatorOptions> = {
     "With --store nats://..., any number of coordinators serve the same group, which stays " +
     "available while one of them and a majority of the NATS servers are running. One is the " +
     "leader, and the others relay requests to it; give participants the addresses of all. " +
-    "Acknowledged messages are on disk only if the servers run with sync_interval: always, which " +
-    "the coordinator detects and reports. /NAME at the end of the URL names the group.",
+    "The servers must run with sync_interval: always, and have monitoring endpoints that show " +
+    "it, unless you pass --acknowledge majority. /NAME at the end of the URL names the group.",
     "A NATS login goes into the URL, or into variables: NATS_USER with NATS_PASSWORD or " +
     "NATS_PASSWORD_FILE, NATS_TOKEN or NATS_TOKEN_FILE, or the file in NATS_CREDS or NATS_NKEY. " +
     "tls:// requires TLS. NATS_CA names the file of a private authority, NATS_CERT and " +
@@ -95,8 +94,7 @@ export const command: Command<CoordinatorOptions> = {
     "coordinator --listen 127.0.0.1:5100 --td 60": "without a file, for this machine only",
     "coordinator --listen 0.0.0.0:5100 --td 2 --store :memory: --json":
       "for a test, with other machines",
-    "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --acknowledge disk":
-      "one of several replicas",
+    "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3": "one of several replicas",
   },
   shortHelp: {
     exampleCount: 3,

@@ -27,6 +27,7 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { UnusableStoreError } from "../host/replication/nats_errors.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
 import { describeFullStreamRisks } from "../host/replication/stream_config.ts";
+import type { StoreRecord } from "./store_location.ts";
 import { formatNatsUrl } from "./store_option.ts";
 
 /**
@@ -50,6 +51,7 @@ export interface ReplicaOptions {
 
 export interface StartupContext {
   readonly config: CoordinatorConfig;
+  readonly record: StoreRecord;
   readonly authenticator: Authenticator;
   readonly terminal: Terminal;
   readonly stop: AbortSignal;
@@ -62,7 +64,7 @@ export interface StartupContext {
 export async function openReplica(
   location: NatsLocation,
   options: ReplicaOptions,
-  { config, authenticator, terminal, stop, onEvent, checkDurability }: StartupContext,
+  { config, record, authenticator, terminal, stop, onEvent, checkDurability }: StartupContext,
 ): Promise<ReplicaHost | null> {
   let lastWarning = "";
   const withRetries = async <T>(operation: () => Promise<T>): Promise<T | null> => {
@@ -82,7 +84,7 @@ export async function openReplica(
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(() => jetStream.close());
   const monitors = options.monitor ?? defaultMonitors(location);
-  const needsDisk = options.acknowledge === "disk";
+  const needsDisk = options.acknowledge !== "majority";
   const detectAndCheckDurability = async (
     detect: typeof detectDurability,
   ): Promise<Acknowledgement | null> => {
@@ -98,6 +100,7 @@ export async function openReplica(
 
   const isNewStream = await withRetries(() => validateStore(jetStream, options.fresh));
   if (isNewStream === null) return null;
+  if (isNewStream && !options.fresh) record.requireFirstStart();
   // Every stream guarantees at least `majority`, so the durability of a new stream needs to be
   // predicted only if `disk` is required.
   let acknowledgement: Acknowledgement | null = { means: "majority" };

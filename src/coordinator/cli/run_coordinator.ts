@@ -40,14 +40,15 @@ import {
 } from "./coordinator_output.ts";
 import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
 import { removeMember } from "./run_status.ts";
-import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
+import { findDefaultStore, StoreRecord } from "./store_location.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
 export interface CoordinatorOptions
   extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
   readonly config?: string | undefined;
   readonly listen?: Address | undefined;
   readonly td?: Millis | undefined;
-  readonly store: string;
+  readonly store?: string | undefined;
 }
 
 const COMMAND_HELP = "Commands: status, remove ID (a member that won't come back), help, quit";
@@ -61,10 +62,16 @@ export async function runCoordinator(
 ): Promise<number> {
   using signals = catchSignals({ terminal });
   const config = await resolveConfig(options);
-  const natsLocation = parseNatsUrl("--store", options.store);
+  const natsLocation = parseNatsUrl("--store", options.store ?? "");
+  const store = natsLocation === null
+    ? options.store ?? findDefaultStore(options.config)
+    : formatNatsUrl(natsLocation);
+  const record = natsLocation === null
+    ? StoreRecord.forFile(store, options.store, options.config, config.listen.port)
+    : new StoreRecord(store);
   const authenticator = await createAuthenticator(options, terminal);
   const checkDurability = (acknowledgement: Acknowledgement) =>
-    requireDurability(options, acknowledgement);
+    requireDurability(options.acknowledge, acknowledgement);
   const fatalError = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
   const unreachableIds = new Set<string>();
@@ -91,17 +98,19 @@ export async function runCoordinator(
       fatalError.reject(new Error((error as Error).message, { cause: error }));
     }
   };
-  const context = { config, authenticator, terminal, stop: signals.stop, onEvent, checkDurability };
+  const { stop } = signals;
+  const context = { config, record, authenticator, terminal, stop, onEvent, checkDurability };
   const host = natsLocation === null
-    ? await listenWithFileStore(options, context)
+    ? await listenWithFileStore(store, options, context)
     : await (await import("./open_replica.ts")).openReplica(natsLocation, options, context);
   if (host === null) return signals.exitCode(0);
   try {
-    const store = natsLocation === null ? options.store : formatNatsUrl(natsLocation);
+    const recordWarning = store === IN_MEMORY ? null : record.write();
+    if (recordWarning !== null) terminal.warn(recordWarning);
     printStartup(host, store, config, options.advertise, terminal);
     if (!(host instanceof CoordinatorHost)) host.start();
     serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
-    const quitRequested = runCommands(host, authenticator, terminal, signals.stop);
+    const quitRequested = runCommands(host, authenticator, terminal, stop);
     await Promise.race([signals.untilStopped(), quitRequested, host.failed, fatalError.promise]);
   } finally {
     await host.close();
@@ -150,37 +159,41 @@ async function resolveConfig(
 }
 
 /**
- * @throws {UsageError} if the durability of acknowledgements is lower than requested.
+ * @param requested The value of `--acknowledge`. Without it, only `--store :memory:` needn't sync.
+ * @throws {UsageError} if the durability of acknowledgements is lower than required.
  * @throws {Error} if the durability is unknown because a monitoring endpoint is unreachable.
  */
-function requireDurability(
-  { acknowledge }: CoordinatorOptions,
-  acknowledgement: Acknowledgement,
-): void {
-  const levels: readonly (string | undefined)[] = DURABILITY_LEVELS;
-  if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
-  const message = `--acknowledge: ${acknowledge} was requested, but ${
-    describeDurability(acknowledgement)
-  }`;
+function requireDurability(requested: string | undefined, acknowledgement: Acknowledgement): void {
+  const { means } = acknowledgement;
+  if (requested === undefined && means === "memory") return;
+  const levels: readonly string[] = DURABILITY_LEVELS;
+  if (levels.indexOf(means) >= levels.indexOf(requested ?? "disk")) return;
+  const description = describeDurability(acknowledgement);
   const isDurabilityKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??
     true;
+  const remedy = isDurabilityKnown ? "Fix that" : "Set http_port there and --monitor here";
+  const message = requested === undefined
+    ? `${description}. ${remedy}, or accept the risk with --acknowledge majority`
+    : `--acknowledge: ${requested} was requested, but ${description}`;
   throw isDurabilityKnown ? new UsageError(message) : new Error(message);
 }
 
 async function listenWithFileStore(
-  { store, fresh, monitor }: CoordinatorOptions,
-  { config: { listen, tdMs }, authenticator, onEvent, checkDurability }: StartupContext,
+  store: string,
+  { store: storeOption, fresh, monitor }: CoordinatorOptions,
+  { config: { listen, tdMs }, record, authenticator, onEvent, checkDurability }: StartupContext,
 ): Promise<CoordinatorHost> {
   if (monitor !== undefined) {
     throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
   }
   if (store === IN_MEMORY) checkDurability({ means: "memory" });
   const openLog = () => {
+    if (store !== IN_MEMORY && !fresh) record.requireFile();
     try {
       return SqliteMessageLog.open(store, { fresh });
     } catch (error) {
-      if (store !== DEFAULT_STORE) throw inputError(error, "--store");
-      const remedy = "For another store, start it in another folder, or add --store FILE";
+      if (storeOption !== undefined) throw inputError(error, "--store");
+      const remedy = "For another store, add --store FILE";
       throw inputError(error, undefined, `${(error as Error).message}. ${remedy}`);
     }
   };

@@ -3,7 +3,13 @@ import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
+import {
+  CAN_SYNC,
+  NATS_SERVER,
+  NatsCluster,
+  OLD_SERVER,
+  WITHOUT_SYNC,
+} from "../../persistent/nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const COORDINATOR = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
@@ -18,13 +24,16 @@ ioTest("an in-memory store is refused if --acknowledge requires more", async () 
   }
 });
 
-ioTest("servers that don't sync are named, and refused for disk", WITH_SERVER, async () => {
+ioTest("servers that don't sync are named, and refused by default", WITH_SERVER, async () => {
   await using cluster = await NatsCluster.start({ size: 1, syncs: false });
   const why = CAN_SYNC ? /n1 runs without sync_interval: always/ : /n1 is NATS 2\.9\.\d+, and only/;
-  const refused = await runToEnd([...COORDINATOR, ...cluster.words(), "--acknowledge", "disk"]);
-  assert.equal(refused.code, 2);
-  assert.match(refused.stderr, why);
-  await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "majority"], 1);
+  for (const level of [null, "disk"]) {
+    const refused = await runToEnd([...COORDINATOR, ...cluster.words("", level)]);
+    assert.equal(refused.code, 2);
+    assert.match(refused.stderr, why);
+    assert.equal(refused.stderr.includes("--acknowledge majority"), level === null);
+  }
+  await using group = new ReplicatedGroup(cluster.words("", "majority"), 1);
   await (await group.startCoordinator(0)).complaint(why);
   assert.equal((await group.status()).acknowledgement!.means, "majority");
   const { stdout } = await runHere(["coordinator", "status", "--coordinator", group.place]);
@@ -41,6 +50,7 @@ ioTest(
       cluster.url(),
       "--monitor",
       `127.0.0.1:${freePort()}`,
+      ...WITHOUT_SYNC,
     ], 1);
     await group.startCoordinator(0);
     const { why } = (await group.status()).acknowledgement!;
@@ -51,7 +61,8 @@ ioTest(
 ioTest("a server isn't assumed to sync unless it reports that", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start({ size: 1 });
   const monitor = `127.0.0.1:${freePort()}`;
-  await using group = new ReplicatedGroup(["--store", cluster.url(), "--monitor", monitor], 1);
+  const store = ["--store", cluster.url(), "--monitor", monitor];
+  await using group = new ReplicatedGroup([...store, ...WITHOUT_SYNC], 1);
   await group.startCoordinator(0);
   assert.deepEqual((await group.status()).acknowledgement, {
     means: "majority",
@@ -65,19 +76,19 @@ ioTest(
   { ignore: !CAN_SYNC },
   async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
-    await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
+    await using group = new ReplicatedGroup(cluster.words(), 1);
     const coordinator = await group.startCoordinator(0);
     await cluster.killServer(0);
     await cluster.startServer(0, { syncs: false, more: `http: "127.0.0.1:${freePort()}"` });
     const { code, stderr } = await coordinator.end();
     assert.equal(code, 1);
-    assert.match(stderr, /disk was requested, but .* whether n1 syncs is unknown/);
+    assert.match(stderr, /whether n1 syncs is unknown/);
   },
 );
 
 ioTest("--acknowledge disk applies to every running server", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start();
-  await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
+  await using group = new ReplicatedGroup(cluster.words("", "disk"), 1);
   await (await group.startCoordinator(0)).complaint(/are on disk at 2 or more of 3 servers/);
   const { servers } = (await group.status()).acknowledgement!;
   const follower = servers!.findIndex(({ state }) => state === "follower");
@@ -99,8 +110,11 @@ ioTest(
   async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
     const store = ["--store", cluster.url(), "--monitor", `127.0.0.1:${freePort()}`];
-    const { code, stderr } = await runHere([...COORDINATOR, ...store, "--acknowledge", "disk"]);
-    assert.match(stderr, /whether n1 syncs is unknown/);
+    const { code, stderr } = await runHere([...COORDINATOR, ...store]);
+    assert.match(
+      stderr,
+      /whether n1 syncs is unknown.* --monitor here, or .* --acknowledge majority/,
+    );
     assert.equal(code, 1);
   },
 );

@@ -205,30 +205,12 @@ testWith("mount namespaces", CAN_MOUNT)({
     }),
 });
 
-ioTest(
-  "an empty file becomes a new store, with a warning unless that was asked for",
-  () =>
-    inFolder(async (folder) => {
-      const store = `${folder}/group.db`;
-      for (const more of [[], ["--fresh"]]) {
-        Deno.writeTextFileSync(store, "");
-        await using coordinator = startHere(words("--td", "2", "--store", store, ...more));
-        assert.equal((await register(await clientOf(coordinator))).type, "ok");
-        const warnings = coordinator.events("warning").map(({ reason }) => reason).join();
-        assert.match(
-          warnings,
-          more.length > 0 ? /^$/ : /group\.db was an empty file, so this is a new store/,
-        );
-      }
-    }),
-);
-
 ioTest("an unusable default store isn't blamed on --store", async () => {
   using folder = new TemporaryFolder();
   Deno.mkdirSync(`${folder}/coordinator.db`);
   const words = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
   await using coordinator = RunningProcess.start(words, { cwd: `${folder}` });
   const { code, stderr } = await coordinator.end();
-  assert.match(stderr, /^mpcomm coordinator: coordinator\.db: .*start it in another folder/);
+  assert.match(stderr, /^mpcomm coordinator: coordinator\.db: .*For another store, add --store/);
   assert.equal(code, 2);
 });

@@ -7,7 +7,7 @@ import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
+import { NATS_SERVER, NatsCluster, WITHOUT_SYNC } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
@@ -23,6 +23,7 @@ function words(cluster: NatsCluster, start = "nats://", name = ""): string[] {
     "--td",
     "60",
     "--json",
+    ...WITHOUT_SYNC,
     "--store",
     store,
     "--monitor",

@@ -13,7 +13,7 @@ import { type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster, WITHOUT_SYNC } from "../../persistent/nats_cluster.ts";
 import { makeCertificates, openssl, Operator, seedOf } from "../../persistent/nats_keys.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
@@ -26,7 +26,7 @@ function words(servers: readonly Address[], scheme = "nats://"): string[] {
   const store = `${scheme}${servers.map(formatAddress)}`;
   const monitor = `127.0.0.1:${freePort()}`;
   const options = `--listen 127.0.0.1:0 --td 60 --json --store ${store} --monitor ${monitor}`;
-  return ["coordinator", ...options.split(" ")];
+  return ["coordinator", ...options.split(" "), ...WITHOUT_SYNC];
 }
 
 /** Asserts that a coordinator can log in. Returns its output. */

@@ -12,7 +12,13 @@ import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
-import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
+import {
+  CAN_SYNC,
+  NATS_SERVER,
+  NatsCluster,
+  OLD_SERVER,
+  WITHOUT_SYNC,
+} from "../../persistent/nats_cluster.ts";
 import { inTime, poll } from "../../waiter.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
@@ -115,6 +121,7 @@ ioTest(
       store,
       "--monitor",
       `127.0.0.1:${freePort()}`,
+      ...WITHOUT_SYNC,
     ], 1);
     const coordinator = await group.startCoordinator(0);
     const [ben] = await group.startAll("ben");
@@ -133,7 +140,8 @@ ioTest(
 ioTest("a start warns if the store couldn't recover from being full", WITH_SERVER, async () => {
   await using cluster = await NatsCluster.start();
   await using operator = await administer(cluster);
-  const unmonitored = ["--store", cluster.url(), "--monitor", `127.0.0.1:${freePort()}`];
+  const monitor = `127.0.0.1:${freePort()}`;
+  const unmonitored = ["--store", cluster.url(), "--monitor", monitor, ...WITHOUT_SYNC];
   assert.doesNotMatch(await leads(cluster.words()), /the group (?:may )?stop/);
   assert.match(await leads(unmonitored), /max_file_store: give them monitoring endpoints/);
   await operator.edit("mpcomm", { deny_delete: true, max_msgs: 100, max_bytes: 10_000_000 });
@@ -181,7 +189,10 @@ ioTest("a start that fails neither deletes nor creates a stream", WITH_SERVER, a
   for (const store of [[...cluster.words("old"), "--fresh"], cluster.words("new")]) {
     await isRefused(words(store, "--listen", address), /in use/, 1);
     await isRefused(words(store, "--metrics", address), /in use/, 1);
-    await isRefused(words(store, "--acknowledge", "disk"), /disk was requested/);
+    await isRefused(
+      words(store.filter((word) => !WITHOUT_SYNC.includes(word))),
+      /a power cut may lose/,
+    );
     await isRefused(words(store, "--secret-file", "/no/such.key"), /no such file/);
   }
   assert.deepEqual(await operator.list(), before);
@@ -223,7 +234,7 @@ ioTest("a login that lacks a permission changes no stream", WITH_SERVER, async (
 
 ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start();
-  await leads(cluster.words(), "--acknowledge", "disk");
+  await leads(cluster.words());
   // A follower, so that the test waits for no election of the stream's leader.
   const { leader } = await (async () => {
     await using jetStream = await open(cluster.addresses);
@@ -243,10 +254,10 @@ ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYN
   await cluster.killServer(odd);
   await cluster.startServer(odd, { more: "jetstream: disabled" });
   for (let i = 0; i < 12; i++) await (await open(cluster.addresses))[Symbol.asyncDispose]();
-  await leads(cluster.words(), "--acknowledge", "disk");
-  await leads(["--store", `nats://${formatAddress(cluster.addresses[odd]!)}`]);
+  await leads(cluster.words());
+  await leads(["--store", `nats://${formatAddress(cluster.addresses[odd]!)}`, ...WITHOUT_SYNC]);
 
-  await using fresh = startHere(words(cluster.words(), "--fresh"));
+  await using fresh = startHere(words(cluster.words("", "majority"), "--fresh"));
   await fresh.complaint(/nothing was deleted, because no stream can be created on 3 servers/);
   await fresh.stop();
   await using jetStream = await open(cluster.addresses);

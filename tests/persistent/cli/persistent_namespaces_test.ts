@@ -8,7 +8,7 @@ import { NamedMachines } from "../../cli/named_machines.ts";
 import { type Machine, whyNoNamespaces } from "../../cli/network_namespaces.ts";
 import { Program, type RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
-import { NATS_ENV, NATS_SERVER } from "../nats_cluster.ts";
+import { NATS_ENV, NATS_SERVER, WITHOUT_SYNC } from "../nats_cluster.ts";
 import { got, runCommands } from "./persistent_group.ts";
 
 const NO_NAMESPACES = await whyNoNamespaces();
@@ -30,7 +30,7 @@ async function startCoordinator(
 ): Promise<RunningProcess> {
   network.point("coordinator.test", machine.address);
   const options = ["--listen", "0.0.0.0:5000", "--td", "0.2", "--store", store, "--json"];
-  const coordinator = network.start(machine, "coordinator", ...options);
+  const coordinator = network.start(machine, "coordinator", ...options, ...WITHOUT_SYNC);
   await coordinator.event("listening");
   return coordinator;
 }

@@ -73,8 +73,8 @@ export class IncompleteStoreError extends StoreError {
         `${path}-wal belongs to another store, or to another state of this one, and the file ` +
         `may be incomplete without its own. Put the right one beside it, or accept the loss with ${repairCommand}`,
       "empty":
-        "the file is empty, but used to contain a store. Restore a backup, or start a new group " +
-        "with --fresh",
+        "the file is missing or empty, but used to contain a store. Put it back, restore a backup, " +
+        "or start a new group with --fresh",
     };
     super(`${path}: ${reasons[kind]}`);
     this.kind = kind;

@@ -95,8 +95,8 @@ export function inspectStoreFiles(
       incomplete = findIncompleteness(realPath);
       if (incomplete === null) break;
     }
-  } else if (exists) {
-    if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
+  } else if (hasWal || readMarker(realPath) !== null) {
+    incomplete = "empty";
   }
   // A foreign WAL remains when a complete copy is written over a store that had crashed.
   const isRestore = incomplete === "foreign-wal" && isCompleteWithoutWal(realPath, needsNoWal);

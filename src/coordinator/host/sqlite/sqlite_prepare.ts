@@ -3,11 +3,10 @@
  * preparation if the coordinator fails to start.
  *
  * A complete main file that replaces a crashed store counts as a restore, and the leftover WAL is
- * kept under another name. An empty file only causes a warning, because a failed copy looks like
- * `--store $(mktemp)`, which releases accept.
+ * kept under another name.
  */
 
-import { existsSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { renameFile } from "../../../os/durable_file.ts";
 import { requireWritable, toFileError } from "./sqlite_errors.ts";
 import {
@@ -16,7 +15,6 @@ import {
   lockWal,
   type StoreInspection,
 } from "./sqlite_inspect.ts";
-import { walSizeBytes } from "./sqlite_stamp.ts";
 
 /** Files that are ready to be opened. */
 export interface PreparedFiles extends StoreInspection {
@@ -43,24 +41,10 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   const { realPath, hasStore, incomplete } = inspection;
   // A coordinator may still be running on a file that was deleted or overwritten.
   using _lock = incomplete !== null || !hasStore ? lockWal(path) : null;
-  const warnings: string[] = [];
-  // An interrupted copy leaves an empty file, but so does `mktemp`.
-  if (!hasStore && !fresh && existsSync(path)) {
-    warnings.push(
-      `${path} was an empty file, so this is a new store. If it should have been a copy of a store, that ` +
-        "copy failed: stop the coordinator, and copy or restore it again",
-    );
-  }
-  // SQLite would discard a WAL whose main file is missing, although that file may only have been
-  // moved.
-  const isOrphan = !hasStore && !fresh && (walSizeBytes(realPath) ?? 0) > 0;
-  const foreignWalPath = incomplete === "foreign-wal" || isOrphan ? moveWalAside(realPath) : null;
-  if (foreignWalPath !== null) {
-    const reason = isOrphan
-      ? `${path} was missing, so this is a new store, but ${path}-wal has changes of an earlier one`
-      : `${path} was replaced, and ${path}-wal has changes of the previous file`;
-    warnings.push(`${reason}; it is kept as ${foreignWalPath}`);
-  }
+  const foreignWalPath = incomplete === "foreign-wal" ? moveWalAside(realPath) : null;
+  const warnings = foreignWalPath === null ? [] : [
+    `${path} was replaced, and ${path}-wal has changes of the previous file; it is kept as ${foreignWalPath}`,
+  ];
   // Remove any old marker. Otherwise a crash during creation would leave an empty file with a
   // marker, which looks like a lost store.
   if (!hasStore) removeFiles(realPath, ["-marker"]);

@@ -6,7 +6,7 @@
  * A missing, stale or damaged marker is not evidence of data loss.
  */
 
-import { realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { describeFileError } from "../../../os/files.ts";
@@ -35,7 +35,7 @@ export interface StoreMarker extends ProgressMarker {
 /** Reads the marker of the store at `path`. Returns null if it is missing or unreadable. */
 export function readMarker(path: string): StoreMarker | null {
   try {
-    const markerPath = `${realpathSync(path)}-marker`;
+    const markerPath = `${existsSync(path) ? realpathSync(path) : path}-marker`;
     const { isFile, size } = Deno.statSync(markerPath);
     if (!isFile || size > MARKER_BYTES) return null;
     const [json = "", checksum] = Deno.readTextFileSync(markerPath).split("\n");

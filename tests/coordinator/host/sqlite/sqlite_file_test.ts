@@ -570,9 +570,7 @@ withPaths("a WAL whose main file was moved away is kept, and completes that file
   store(log, 3);
   copyBoth(`${path}.running`, path);
   Deno.renameSync(path, copy);
-  using created = open(path);
-  assert.equal(created.lastSeq, 0);
-  assert.match(created.file.warnings.join(), /was missing, so this is a new store/);
-  Deno.renameSync(`${path}-wal.foreign`, `${copy}-wal`);
+  assert.throws(() => open(path), /the file is missing or empty, but used to contain a store/);
+  Deno.renameSync(`${path}-wal`, `${copy}-wal`);
   assert.equal(lastSeqOf(copy), 3);
 });

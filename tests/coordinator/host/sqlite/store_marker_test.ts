@@ -120,7 +120,6 @@ withCopy("so is a copy over a crashed store, even without a marker", async (path
 const HARMLESS: Readonly<Record<string, (path: string, copy: string) => Promise<unknown> | void>> =
   {
     "a copy that lacks nothing": (path, copy) => copyFileSync(copy, path),
-    "a deleted store": (path) => rmSync(path),
     "--fresh": (path) => run(path, 0, undefined, true),
     "a missing marker": (path) => rmSync(`${path}-marker`),
     "a damaged marker": (path) => {
