@@ -138,7 +138,8 @@ export const command: Command<ParticipantOptions> = {
     "messages until it is stopped.",
     "msend --stdin multicasts each line of stdin, on behalf of a participant that another " +
     "process keeps online; it needs no log. The bytes of each line are sent as they are, " +
-    "without the line break (LF or CR LF).",
+    "without the line break (LF or CR LF). If it stops early, the stored lines are the first " +
+    "ones of the input, and the error says how many.",
     "Without a terminal, stdout has lines of NUMBER SENDER: TEXT, and the answers. With " +
     "--json, stdout has the events ready, listening, outbound, connected, unconnected, " +
     "unanswered, message, sent, ok, error, changed, restored, deleted and warning.",

@@ -29,14 +29,14 @@ export async function runParticipant(
   options: ParticipantOptions,
   terminal: Terminal,
 ): Promise<number> {
-  using prompt = new Prompt(terminal);
-  const { signals } = prompt;
   const config = await resolveConfig(options, terminal);
   const authenticator = await createAuthenticator(options, terminal);
   if (isStdinSendMode(options)) {
     const { timeout: timeoutMs = REQUEST_TIMEOUT_MS } = options;
-    return await msendLines({ ...config, timeoutMs, authenticator }, terminal, signals);
+    return await msendLines({ ...config, timeoutMs, authenticator }, terminal);
   }
+  using prompt = new Prompt(terminal);
+  const { signals } = prompt;
   // The port opens only on going online, where a failure wouldn't end the process.
   if (options.listen !== undefined) await localAddressOf(options.listen);
   const output = new ParticipantOutput(terminal, config.id);

@@ -53,6 +53,8 @@ export interface RequestStreamOptions {
   readonly onWarning?: (reason: string) => void;
   /** Called once per cause when a coordinator explains why it can't serve requests. */
   readonly onCause?: (cause: string) => void;
+  /** Whether the stream fails at the first `error` reply, so that no later request takes effect. */
+  readonly stopsAtError?: boolean;
 }
 
 export class RequestStream {
@@ -67,6 +69,7 @@ export class RequestStream {
   #connection: TcpConnection | null = null;
   #runLoop: Promise<void> | null = null;
   #failure: Error | null = null;
+  #abandonedInDoubtCount = 0;
 
   /**
    * Creates a stream to one coordinator or to any of several. It connects when there is a request
@@ -85,6 +88,11 @@ export class RequestStream {
 
   get pendingCount(): number {
     return this.#pipeline.pendingCount;
+  }
+
+  /** How many of the pending or abandoned requests have been sent. */
+  get inDoubtCount(): number {
+    return this.#abandonedInDoubtCount + this.#pipeline.inDoubtCount;
   }
 
   /**
@@ -204,7 +212,7 @@ export class RequestStream {
         if (frames === undefined) break;
         for (const body of splitFrames(frames)) {
           const message = connection.decode(body);
-          if (message === undefined) break;
+          if (message === undefined || this.#failure !== null) break;
           if (this.#handleReply(message, address)) hasCompletedRequest = true;
         }
         if (!this.#isSendScheduled) this.#sendPending();
@@ -252,6 +260,7 @@ export class RequestStream {
       if (completed === null || reply.type === "status") return false;
       const { request } = completed.request;
       completed.caller.resolve(reply.request === request ? reply : { ...reply, request });
+      if (reply.type === "error" && this.#options.stopsAtError) this.#fail(new Error(reply.reason));
       if (!this.#pipeline.isFull) this.#signalCapacity();
       return true;
     } catch (error) {
@@ -262,6 +271,7 @@ export class RequestStream {
   #fail(failure: Error): void {
     if (this.#failure !== null) return;
     this.#failure = failure;
+    this.#abandonedInDoubtCount = this.#pipeline.inDoubtCount;
     this.#closeController.abort(failure);
     for (const reply of this.#pipeline.abandon()) {
       reply.promise.catch(() => {}); // The caller of `send` may never await this promise.

@@ -1,7 +1,7 @@
 /**
  * Checks that a participant's requests take effect in the order sent or not at all, and that a
- * refused request never takes effect. This must hold across restarts of the participant and the
- * coordinator.
+ * refused request never takes effect. Of pipelined messages, only a prefix may be stored. This must
+ * hold across restarts of the participant and the coordinator.
  */
 
 import type { MemberNumber, PersistentHistory } from "../history/persistent_history.ts";
@@ -12,7 +12,10 @@ interface SentRequest {
   readonly log: MemberNumber;
   /** The request's position in the order of sending. */
   readonly position: number;
+  /** The request behind which this one was pipelined. */
+  readonly previous: SentRequest | undefined;
   isRefused: boolean;
+  isStored: boolean;
 }
 
 /** Returns a violation for the first request that took effect too late, or null. */
@@ -24,6 +27,7 @@ export function checkRequestOrder(
   const lastDecidedPositions = members.map(() => -1);
   /** For each log: the position of the first of its latest pipelined requests. */
   const pipelineStarts = members.map(() => -1);
+  const latestRequests = new Map<MemberNumber, SentRequest>();
   for (const [index, event] of events.entries()) {
     if (event.event === "restored") {
       // The pending requests may have been undone, and then take effect again, in order.
@@ -36,12 +40,23 @@ export function checkRequestOrder(
     }
     if (event.event === "requested") {
       if (!event.isPipelined) pipelineStarts[event.member] = index;
-      sentRequests.set(event.request, { log: event.member, position: index, isRefused: false });
+      const log = event.member;
+      const previous = event.isPipelined ? latestRequests.get(log) : undefined;
+      const request = { log, position: index, previous, isRefused: false, isStored: false };
+      sentRequests.set(event.request, request);
+      latestRequests.set(log, request);
       continue;
     }
     const request = sentRequests.get(event.request);
     if (request === undefined) continue; // Not from a participant.
     const { log, position } = request;
+    request.isStored ||= event.event === "stored";
+    if (event.event === "stored" && request.previous?.isStored === false) {
+      const witness = `message ${event.seq} of ${
+        members[log]
+      } took effect without the one before it`;
+      return violationAt("fifo", witness, event.seq, log);
+    }
     if (event.event === "refused") request.isRefused = true;
     else if (request.isRefused || position < lastDecidedPositions[log]!) {
       const [subject, seq] = event.event === "stored"

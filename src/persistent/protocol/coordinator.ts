@@ -308,6 +308,7 @@ export class Coordinator {
   #execute(request: Request, key: string, now: Millis): Reply {
     if (mayHaveLostReply(request, this.#roster.get(request.id)?.record ?? null, this.#log)) {
       PERSISTENT_COVERAGE_POINTS.outcomeUnknown.hit();
+      this.#tokens.revoke(request.id); // The request may be missing, so none may overtake it.
       return outcomeUnknownReply(request.request);
     }
     if (startsSession(request) && request.position !== undefined) {
@@ -322,6 +323,9 @@ export class Coordinator {
     if (request.type === "msend") {
       return this.#okReply(request.request, this.#append(request, key, now));
     }
+    // Messages that are pipelined behind one that was refused while the member was offline must not
+    // be stored now.
+    if (startsSession(request)) this.#tokens.revoke(request.id);
     const seq = this.#rules.apply(request, now);
     this.#log.cacheReply(key, seq, now);
     return this.#okReply(request.request, seq);

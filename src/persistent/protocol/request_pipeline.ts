@@ -5,6 +5,9 @@
  * with the same IDs, so the coordinator executes each only once. Each connection has its own fencing
  * token, so a request delayed on an earlier connection can't take effect after those on the new one.
  *
+ * A coordinator stores no message that was sent behind a refused one, unless it is resent. So if the
+ * host calls `abandon` at the first refusal, the stored messages are a prefix of the added ones.
+ *
  * The host sends what `takeRequests` returns after each `add`, `startConnection` and `handleReply`.
  */
 
@@ -43,10 +46,16 @@ export class RequestPipeline<Caller> {
   /** Oldest first. */
   readonly #pending: PendingRequest<Caller>[] = [];
   #pendingBytes = 0;
+  #inDoubtCount = 0;
   #connection = new ConnectionState();
 
   get pendingCount(): number {
     return this.#pending.length;
+  }
+
+  /** How many of the oldest pending requests have been sent, on any connection. */
+  get inDoubtCount(): number {
+    return this.#inDoubtCount;
   }
 
   /** Whether the window is full, so that callers should wait before they add more. */
@@ -74,6 +83,7 @@ export class RequestPipeline<Caller> {
       requests.push(fence.stamp(request, firstAttempt));
       connection.isAwaitingToken = !fence.isEstablished;
     }
+    this.#inDoubtCount = Math.max(this.#inDoubtCount, connection.sentCount);
     return requests;
   }
 
@@ -108,6 +118,7 @@ export class RequestPipeline<Caller> {
     if (connection.sentCount === 0) connection.isAwaitingToken = false;
     if (mustRetry) return null;
     this.#pendingBytes -= payloadBytes(request);
+    this.#inDoubtCount--;
     return this.#pending.shift()!;
   }
 
@@ -117,7 +128,7 @@ export class RequestPipeline<Caller> {
    */
   abandon(): Caller[] {
     this.startConnection();
-    this.#pendingBytes = 0;
+    this.#pendingBytes = this.#inDoubtCount = 0;
     return this.#pending.splice(0).map(({ caller }) => caller);
   }
 }

@@ -209,6 +209,7 @@ class SimulatedClient {
     channel.arrivedCount--;
     waitTracker.recordWaitEnd(this.#source.machineNumber, sentAt);
     const completed = this.#matchReply(reply);
+    const hasLaterRequests = this.#pipeline.pendingCount > 0;
     this.#sendPending();
     if (completed === null) return;
     this.#retries.recordProgress(time.nowMs);
@@ -219,6 +220,13 @@ class SimulatedClient {
       this.#sendDuplicate({ ...request, since: completed.firstAttempt.answered });
     }
     completed.caller(reply);
+    // As with `msend --stdin`, the messages behind a refused one aren't sent again.
+    if (reply.type === "error" && hasLaterRequests) this.#abandon();
+  }
+
+  #abandon(): void {
+    this.disconnect();
+    for (const onReply of this.#pipeline.abandon()) onReply(null);
   }
 
   /** Both sides run our code, so a stray reply is a bug. */
@@ -255,10 +263,7 @@ class SimulatedClient {
     if (this.#pipeline.pendingCount === 0) return;
     const delayMs = this.#retries.failed(address, time.nowMs);
     const isCancelled = isDelayed && this.#source.random.chance(0.5); // As with Ctrl-C.
-    if (delayMs === null || isCancelled) {
-      for (const onReply of this.#pipeline.abandon()) onReply(null);
-      return;
-    }
+    if (delayMs === null || isCancelled) return this.#abandon();
     this.#isBackingOff = true;
     time.after(delayMs, () =>
       this.#source.whenRunning(() => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ConnectionFence } from "../../../src/persistent/protocol/fencing.ts";
-import type { Request } from "../../../src/persistent/protocol/messages.ts";
+import { isOutcomeUnknown, type Request } from "../../../src/persistent/protocol/messages.ts";
 import { RequestPipeline } from "../../../src/persistent/protocol/request_pipeline.ts";
 import { stepUntil } from "../../bounded_loops.ts";
 import { Group } from "./group.ts";
@@ -112,3 +112,32 @@ for (const [name, fault] of Object.entries(STORE_FAULTS)) {
     assert.deepEqual(ben.lines, ["first", "second"]);
   });
 }
+
+/** Returns two messages that are pipelined on a connection that has its token. */
+function pipelineTwo(group: Group): Request[] {
+  const first = delay(group, msend("first"));
+  return [first, { ...msend("second"), token: first.token }];
+}
+
+for (const type of ["register", "reconnect"] as const) {
+  Deno.test(`a message doesn't overtake one that was refused just before a ${type}`, () => {
+    const group = new Group();
+    if (type === "reconnect") group.member("ben").join().leave();
+    const [first, second] = pipelineTwo(group);
+    assert.equal(group.handle(first).type, "error");
+    // Two processes of one member share its token.
+    const start = { type, request: "start", id: "ben", address, takeOver: false };
+    assert.equal(group.handle({ ...start, token: first.token }).type, "ok");
+    assert.equal(group.handle(second).type, "error");
+  });
+}
+
+Deno.test("a message doesn't overtake one whose outcome is unknown", () => {
+  const group = new Group();
+  group.member("ben").join();
+  const [first, second] = pipelineTwo(group);
+  group.log.prune(0, Infinity);
+  group.log.commit();
+  assert.ok(isOutcomeUnknown(group.handle({ ...first, since: 0 })));
+  assert.equal(group.handle(second).type, "error");
+});

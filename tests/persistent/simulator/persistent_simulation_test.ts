@@ -118,7 +118,7 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "silent-connection-kept": { witness: /^. is online and never got message \d+$/, from: 21 },
   "no-fencing": { witness: / of . took effect after a later request$/ },
   "tokens-repeat-after-restart": {
-    witness: / of . took effect after a later request$/,
+    witness: / of . took effect (after a later request|without the one before it)$/,
     from: 1062,
   },
   "no-epochs": {
