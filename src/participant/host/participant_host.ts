@@ -21,7 +21,11 @@ import {
   JoinSequence,
   refusalOutcome,
 } from "../../persistent/protocol/participant_commands.ts";
-import { requestInDoubt } from "../../persistent/protocol/participant_queue.ts";
+import {
+  nextQueuedRequest,
+  queueName,
+  requestInDoubt,
+} from "../../persistent/protocol/participant_queue.ts";
 import type {
   CommandName,
   ParticipantState,
@@ -339,7 +343,7 @@ export class ParticipantHost {
         return { ok: false, reason: (error as Error).message + await portInUseHint(error) };
       }
       const inDoubt = requestInDoubt(this.#queue);
-      return await execute({ type, address, takeOver, inDoubt });
+      return await execute({ type, address, takeOver, inDoubt, queue: queueName(this.#queue) });
     });
     if (!outcome.ok) return outcome;
     this.#sessionOptions = sessionOptions;
@@ -377,8 +381,9 @@ export class ParticipantHost {
   }
 
   async #enqueue(payload: Uint8Array): Promise<MsendOutcome> {
+    const request = nextQueuedRequest(this.#queue, newRequestId());
     const reason = this.#log.lockError ??
-      await this.#queue.add(newRequestId(), payload).catch((error: Error) => error.message);
+      await this.#queue.add(request, payload).catch((error: Error) => error.message);
     return reason === null ? { ok: true, waiting: this.queued } : { ok: false, reason };
   }
 

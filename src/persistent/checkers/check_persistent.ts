@@ -4,12 +4,7 @@
  * which member gets which message.
  */
 
-import type { Millis } from "../../base/process.ts";
-import type {
-  PersistentEvent,
-  PersistentHistory,
-  StoredEvent,
-} from "../history/persistent_history.ts";
+import type { PersistentHistory, StoredEvent } from "../history/persistent_history.ts";
 import { Timelines } from "../history/timelines.ts";
 import { checkLatencyBounds } from "./latency_bounds.ts";
 import { checkGroupTime, checkStaleLeaders } from "./leader_terms.ts";
@@ -42,7 +37,7 @@ export function checkPersistent(history: PersistentHistory): PersistentViolation
  * stored once, and timestamps match the clock and never decrease.
  */
 function checkSequence(
-  { events, members, replyRetentionMs = 0 }: PersistentHistory,
+  { events, members }: PersistentHistory,
   timelines: Timelines,
 ): PersistentViolation | null {
   const messagesByRequest = new Map<string, StoredEvent>();
@@ -63,9 +58,7 @@ function checkSequence(
     const key = `${sender} ${request}`;
     const messageLabel = `message ${seq} of ${members[sender]}`;
     const copy = messagesByRequest.get(key);
-    if (
-      copy !== undefined && !mayBeStoredAgain(event, copy, events.slice(0, index), replyRetentionMs)
-    ) {
+    if (copy !== undefined) {
       const witness = `${messageLabel} is also stored as message ${copy.seq}`;
       return { ...violationAt("once", witness, seq), otherSeq: copy.seq };
     }
@@ -91,25 +84,6 @@ function checkSequence(
     previous = event;
   }
   return null;
-}
-
-/**
- * A store keeps the reply to only one queued message per member. So a queued message may be stored
- * again if a process with another log has had a session in between, and the reply has expired.
- */
-function mayBeStoredAgain(
-  { isQueued, sender, at }: StoredEvent,
-  previousCopy: StoredEvent,
-  earlierEvents: readonly PersistentEvent[],
-  replyRetentionMs: Millis,
-): boolean {
-  if (!isQueued || at - previousCopy.at < replyRetentionMs) return false;
-  const logs = new Set<number>();
-  for (const event of earlierEvents.slice(earlierEvents.indexOf(previousCopy))) {
-    const startsSession = event.event === "register" || event.event === "reconnect";
-    if (startsSession && event.member === sender) logs.add(event.log ?? sender);
-  }
-  return logs.size > 1;
 }
 
 /** Checks that every acknowledged message is stored under the acknowledged sequence number. */

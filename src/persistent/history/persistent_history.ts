@@ -14,8 +14,6 @@ export interface StoredEvent {
   readonly request: string;
   /** The session ID in the request, if any. */
   readonly session?: string | undefined;
-  /** Whether the message came from an offline queue. */
-  readonly isQueued?: boolean | undefined;
   readonly text: string;
   /** The timestamp assigned to the message. */
   readonly at: Millis;
@@ -225,8 +223,6 @@ export interface PersistentHistory {
   readonly heartbeatTimeoutMs: Millis;
   /** The coordinator must not mark a member offline after a shorter silence than this. */
   readonly offlineTimeoutMs?: Millis;
-  /** The store keeps each reply for at least this long; omitted if it may drop replies sooner. */
-  readonly replyRetentionMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];
   /**

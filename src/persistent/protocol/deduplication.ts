@@ -7,8 +7,9 @@
  * first attempt has no such number, so it is never refused, however long it has waited.
  *
  * A queued message may be retried by a later process, which doesn't know the number. Its reply is
- * in the member's record instead. If that record is gone, the request that creates the next one
- * names the message (`inDoubt`), and the new record has whatever is still known about it.
+ * in the member's record instead. That record may be gone, or a process with another queue may have
+ * overwritten the reply. So a request for a session names the message (`inDoubt`), and the record
+ * then gets whatever is still known about it.
  */
 
 import type { CachedReply, MemberRecord, MessageLog } from "./message_log.ts";
@@ -43,12 +44,14 @@ export function mayHaveLostReply(
   return request.since < after || request.since > upTo;
 }
 
-/** Returns what a new record must say about a queued message from an earlier membership. */
+/** Returns what the record of a new session must add about a queued message that is in doubt. */
 export function inheritQueuedReply(
-  { id, inDoubt }: RegisterRequest | ReconnectRequest,
+  { id, inDoubt, queue = "" }: RegisterRequest | ReconnectRequest,
+  record: MemberRecord | null,
   log: MessageLog,
 ): { readonly queued?: CachedReply } {
-  if (inDoubt === undefined) return {};
+  if (inDoubt === undefined || record?.queued?.request === inDoubt) return {};
+  if (record?.session.startsWith(queue)) return {}; // No other queue has had a session since.
   const seq = log.findCachedReply(requestKey({ id, request: inDoubt }));
   if (seq !== undefined) return { queued: { request: inDoubt, seq } };
   const hasAllReplies = log.replyRange.after === 0;

@@ -80,7 +80,7 @@ export class MembershipRules {
     PERSISTENT_COVERAGE_POINTS.readmitted.hit();
     const session = request.request;
     const offlineSince = restore.at;
-    const inherited = inheritQueuedReply(request, this.#log);
+    const inherited = inheritQueuedReply(request, null, this.#log);
     this.#roster.startSession(
       { ...inherited, id, address, state: "offline", session, cursor, offlineSince },
       now,
@@ -192,7 +192,8 @@ export class MembershipRules {
   /** Starts a session that receives the messages after `cursor`. */
   #startSession(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
     const { id, address, request: session } = request;
-    const inherited = this.#roster.get(id)?.record ?? inheritQueuedReply(request, this.#log);
+    const record = this.#roster.get(id)?.record ?? null;
+    const inherited = { ...record, ...inheritQueuedReply(request, record, this.#log) };
     this.#roster.startSession(
       { ...inherited, id, address, state: "online", session, cursor, offlineSince: null },
       now,

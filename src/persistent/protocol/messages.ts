@@ -69,6 +69,8 @@ interface SessionRequest extends RequestBase {
   readonly position?: LogPosition | undefined;
   /** The request ID of a queued message that has been sent, but hasn't been answered. */
   readonly inDoubt?: string | undefined;
+  /** The prefix of the IDs of all sessions in which the participant's queue may have been sent. */
+  readonly queue?: string | undefined;
 }
 
 /** A request within a session. */

@@ -61,6 +61,8 @@ export type ParticipantCommand =
     readonly takeOver: boolean;
     /** The request ID of the first queued message, if it may have been sent. */
     readonly inDoubt?: string | undefined;
+    /** The name of the queue, unless it is empty. */
+    readonly queue?: string | undefined;
   }
   | { readonly type: "disconnect" | "deregister" }
   | {
@@ -215,6 +217,7 @@ export class Participant {
   startCommand(command: ParticipantCommand, request: string): Exclude<Request, MoveRequest> {
     const effect = COMMAND_TABLE[this.#state][command.type];
     assert("pendingState" in effect && !effect.queues, "the command is allowed in this state");
+    if ("address" in command) request = (command.queue ?? "") + request;
     const baseFields = { request, id: this.#id };
     if (command.type === "msend") {
       const { payload, queued } = command;
@@ -230,7 +233,7 @@ export class Participant {
     }
     this.#previousSession = this.#session;
     this.#session = request;
-    const { type, address, takeOver, inDoubt } = command;
+    const { type, address, takeOver, inDoubt, queue } = command;
     this.#addresses = [address];
     this.#hasSessionMismatch = false;
     this.#sessionStart = null;
@@ -241,6 +244,7 @@ export class Participant {
       takeOver,
       ...(position === undefined ? {} : { position }),
       ...(inDoubt === undefined ? {} : { inDoubt }),
+      ...(queue === undefined ? {} : { queue }),
     };
     if (type === "register") return { type, ...fields, unlessWaiting: true };
     return { type: "reconnect", ...fields };

@@ -8,8 +8,8 @@
  *   in the queue can be in doubt;
  * - the coordinator caches its reply to a member's latest queued request.
  *
- * If that reply is lost with the membership, the outcome of the first message is unknown. It is then
- * reported, and isn't sent again.
+ * If that reply is lost with the membership, or to another log's queue, the outcome of the first
+ * message is unknown. It is then reported, and isn't sent again.
  *
  * Pipelining would be faster, but after a long absence it would be unknown which messages were
  * stored. The queue has its own file, so that every release can read the log.
@@ -81,6 +81,19 @@ export function requestInDoubt(
   { messages: [first] }: Pick<MessageQueue, "messages">,
 ): string | undefined {
   return first?.mayHaveBeenSent ? first.request : undefined;
+}
+
+/**
+ * Returns the name with which the request IDs of a queue's messages start. An empty queue has none,
+ * and neither has one that an earlier release started.
+ */
+export function queueName({ messages }: Pick<MessageQueue, "messages">): string | undefined {
+  return messages[0]?.request.match(/^[^:]{1,12}:/)?.[0];
+}
+
+/** Turns a unique ID into the request ID of a queue's next message. */
+export function nextQueuedRequest(queue: Pick<MessageQueue, "messages">, id: string): string {
+  return queue.messages.length === 0 ? `${id.slice(-12)}:${id}` : (queueName(queue) ?? "") + id;
 }
 
 /** What the user is told about a message that leaves the queue. */

@@ -42,8 +42,7 @@ export function grantedEvent(
     const text = decodePayload(request.payload);
     const { seq, at: assignedAt } = message!;
     const storedEvent = { event: "stored", seq, sender: member, request: requestId, text } as const;
-    const { session, queued: isQueued } = request;
-    return { ...storedEvent, session, isQueued, at: assignedAt, handledAt: at };
+    return { ...storedEvent, session: request.session, at: assignedAt, handledAt: at };
   }
   const change: MembershipChange = { event: request.type, member, request: requestId, lastSeq, at };
   if (!("address" in request)) return { ...change, session: request.session };

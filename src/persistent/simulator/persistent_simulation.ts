@@ -15,7 +15,7 @@ import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
 import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
 import type { MemberSummary } from "../protocol/coordinator.ts";
-import { COORDINATOR_LIMITS, MISSED_HEARTBEATS } from "../protocol/limits.ts";
+import { MISSED_HEARTBEATS } from "../protocol/limits.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode, MachineRef } from "./firewalls.ts";
@@ -250,11 +250,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
           this.options.offlineTimeoutMs ?? DEFAULT_OFFLINE_TIMEOUT_MS,
         ),
         events,
-        ...(terms === undefined
-          ? {
-            replyRetentionMs: this.options.replyRetentionMs ?? COORDINATOR_LIMITS.replyRetentionMs,
-          }
-          : { terms }),
+        ...(terms === undefined ? {} : { terms }),
         isSettled: this.isOver && this.isHealed,
       },
       eventTimes,

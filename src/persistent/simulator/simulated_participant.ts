@@ -13,7 +13,7 @@ import type { MemberNumber } from "../history/persistent_history.ts";
 import type { LinkCloseReason, MemberId } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
 import type { Participant, ParticipantCommand } from "../protocol/participant.ts";
-import { requestInDoubt } from "../protocol/participant_queue.ts";
+import { nextQueuedRequest, queueName, requestInDoubt } from "../protocol/participant_queue.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { BlockMode } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
@@ -317,7 +317,8 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   enqueue(payload: Uint8Array): void {
-    this.#disk.queue.add({ request: this.#newRequestId(), payload, mayHaveBeenSent: false });
+    const request = nextQueuedRequest(this.#disk.queue, this.#newRequestId());
+    this.#disk.queue.add({ request, payload, mayHaveBeenSent: false });
   }
 
   sendQueued(onOutcome: (outcome: OutcomeKind) => void): void {
@@ -338,7 +339,14 @@ export class SimulatedParticipant implements MachineIdentity {
     incarnation.route?.close();
     const { address } = incarnation.route = this.#makeRoute(incarnation, port, name === "join");
     const takeOver = this.#alwaysTakesOver || this.#random.chance(0.5);
-    return { type: name, address, takeOver, inDoubt: requestInDoubt(this.#disk.queue) };
+    const { queue } = this.#disk;
+    return {
+      type: name,
+      address,
+      takeOver,
+      inDoubt: requestInDoubt(queue),
+      queue: queueName(queue),
+    };
   }
 
   #newRequestId(): string {

@@ -64,6 +64,7 @@ const token = optional(text(0, MAX_REQUEST_ID_LENGTH));
 const answered = optional(seq);
 const since = answered;
 const inDoubt = optional(request);
+const queue = inDoubt;
 const position = optional(logPosition);
 
 /** Defaults to false. */
@@ -95,10 +96,21 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
     unlessWaiting: optional(boolean),
     position,
     inDoubt,
+    queue,
     token,
     since,
   },
-  reconnect: { request, id: memberId, address, takeOver: flag, position, inDoubt, token, since },
+  reconnect: {
+    request,
+    id: memberId,
+    address,
+    takeOver: flag,
+    position,
+    inDoubt,
+    queue,
+    token,
+    since,
+  },
   move: { request, id: memberId, session, address, token, since },
   disconnect: { request, id: memberId, session: optional(session), position, token, since },
   deregister: { request, id: memberId, session: optional(session), token, since },

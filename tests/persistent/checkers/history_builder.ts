@@ -66,7 +66,6 @@ export class HistoryBuilder {
       members: ["A", "B"],
       tdMs: TD_MS,
       heartbeatTimeoutMs: 30,
-      replyRetentionMs: 10,
       events,
       isSettled,
     });

@@ -252,21 +252,37 @@ Deno.test("only an acknowledged message may leave the queue silently", () => {
   assert.deepEqual(run.check(), ["durable: A dropped a queued message that wasn't acknowledged"]);
 });
 
-Deno.test("only a queued message may be stored again, and only after a session with another log", () => {
-  const isStoredTwice = (isQueued: boolean, log: number, retryTimes = [20]) => {
-    const run = new LossBuilder();
-    run.register(A, 0);
-    run.store(1, { request: "again", isQueued });
-    run.events.push({ event: "reconnect", member: A, log, request: "other", lastSeq: 1, at: 2 });
-    run.change("reconnect", A, 3);
-    for (const at of retryTimes) run.store(at, { request: "again", isQueued });
-    return run.violations(false).some(({ property }) => property === "once");
-  };
-  assert.equal(isStoredTwice(true, B), false);
-  assert.equal(isStoredTwice(true, A), true);
-  assert.equal(isStoredTwice(false, B), true);
-  assert.equal(isStoredTwice(true, B, [4]), true, "the reply hasn't expired");
-  assert.equal(isStoredTwice(true, B, [20, 40]), true, "one session excuses only one copy");
+Deno.test("no message may be stored again, even after a session with another log", () => {
+  const run = new LossBuilder();
+  run.register(A, 0);
+  run.store(1, { request: "again" });
+  run.events.push({ event: "reconnect", member: A, log: B, request: "other", lastSeq: 1, at: 2 });
+  run.change("reconnect", A, 3);
+  run.store(20, { request: "again" });
+  assert.ok(run.violations(false).some(({ property }) => property === "once"));
+});
+
+Deno.test("a pipelined message may not be stored without the one before it", () => {
+  const run = new LossBuilder();
+  run.ask(A, "one");
+  run.events.push({ event: "requested", member: A, request: "two", isPipelined: true });
+  run.store(1, { request: "two" });
+  assert.deepEqual(run.check(), ["fifo: message 1 of A took effect without the one before it"]);
+});
+
+Deno.test("a message that a later backup brings back may not be logged again", () => {
+  const run = new LossBuilder();
+  const earlier = run.register(B, 0);
+  run.store(5);
+  const later = run.events.at(-1)!;
+  run.log(B, 1);
+  run.restore(earlier, true, 10);
+  run.noteRestore(B, 1);
+  run.restore(later, true, 20);
+  run.noteRestore(B, 0);
+  assert.deepEqual(run.check(), []);
+  run.log(B, 1);
+  assert.deepEqual(run.check(), ["once: the log of B has message 1 twice"]);
 });
 
 Deno.test("a readmission needs a log that claims the membership, even if it isn't synced yet", () => {

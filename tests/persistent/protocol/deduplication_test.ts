@@ -86,3 +86,37 @@ Deno.test("the next membership keeps what is known about a queued message", () =
     assert.equal(group.ask({ ...QUEUED, session: "second", request: "next" }).type, "ok");
   }
 });
+
+for (const endsMembership of [false, true]) {
+  const what = endsMembership ? "registered again" : "sent its own queue";
+
+  Deno.test(`a queued message isn't stored again after another log has ${what}`, () => {
+    for (const hasExpired of [false, true]) {
+      const group = new Group();
+      const reconnect = { ...REGISTER, type: "reconnect", queue: "q:" } as const;
+      group.ask({ ...REGISTER, request: "q:1" });
+      group.ask({ ...QUEUED, session: "q:1" });
+      if (endsMembership) {
+        group.ask({ type: "deregister", id: "ben", request: "x", session: "q:1" });
+      }
+      group.ask({ ...REGISTER, request: "other" });
+      group.ask({ ...QUEUED, session: "other", request: "theirs", queued: !endsMembership });
+      if (hasExpired) expireReplies(group);
+      group.ask({ ...reconnect, request: "q:2", inDoubt: QUEUED.request });
+      expireReplies(group);
+      const reply = group.ask({ ...QUEUED, session: "q:2" });
+      assert.ok(hasExpired ? isOutcomeUnknown(reply) : reply.type === "ok");
+      assert.equal(group.log.lastSeq, 2);
+    }
+  });
+}
+
+Deno.test("a queued message that never arrived is stored if only its own queue had sessions", () => {
+  const group = groupWithBen();
+  const reconnect = { ...REGISTER, type: "reconnect", queue: "q:" } as const;
+  group.ask({ ...QUEUED, request: "from an earlier queue" });
+  group.ask({ ...reconnect, request: "q:1" });
+  expireReplies(group);
+  group.ask({ ...reconnect, request: "q:2", inDoubt: QUEUED.request });
+  assert.equal(group.ask({ ...QUEUED, session: "q:2" }).type, "ok");
+});
