@@ -4,6 +4,7 @@
  *
  * ```text
  * # store STORE after SEQ for ID
+ * # abandoned ID@SEQ ID@SEQ
  * # epochs ID@SEQ ID@SEQ
  * # deregistered
  * # restored: the store lost all messages after SEQ, at least up to SEQ
@@ -14,7 +15,7 @@
  * a single line, so that a crash can't leave a part of that state:
  *
  * ```text
- * # checkpoint STORE after SEQ for ID at MS epochs ID@SEQ ID@SEQ member
+ * # checkpoint STORE after SEQ for ID at MS abandoned ID@SEQ epochs ID@SEQ ID@SEQ member
  * ```
  */
 
@@ -23,12 +24,12 @@ import { describeRange, type MemberId } from "../../persistent/protocol/messages
 import type { Epoch } from "../../persistent/protocol/store_history.ts";
 
 const STORE_PATTERN = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
-const EPOCHS_PATTERN = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
+const EPOCHS_PATTERN = /^# (epochs|abandoned)((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
 const RESTORED_PATTERN =
   /^# restored: the store lost all messages after (\d{1,15})(?:, at least up to (\d{1,15}))?$/;
 const DELETED_PATTERN = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
 const CHECKPOINT_PATTERN =
-  /^# checkpoint (\S+) after (\d{1,15}) for (\S+)(?: at (\d{1,16}))?(?: epochs((?: [!-~]{1,24}@\d{1,15}){0,128}))? (member|deregistered)$/;
+  /^# checkpoint (\S+) after (\d{1,15}) for (\S+)(?: at (\d{1,16}))?(?: abandoned((?: [!-~]{1,24}@\d{1,15}){0,128}))?(?: epochs((?: [!-~]{1,24}@\d{1,15}){0,128}))? (member|deregistered)$/;
 
 /** Formats a marker, including the line break. */
 export function formatMarkerLine(marker: LogMarker): string {
@@ -36,7 +37,8 @@ export function formatMarkerLine(marker: LogMarker): string {
     case "store":
       return `# store ${marker.store} after ${marker.after} for ${marker.id}\n`;
     case "epochs":
-      return `# epochs${formatEpochs(marker.epochs)}\n`;
+    case "abandoned":
+      return `# ${marker.type}${formatEpochs(marker.epochs)}\n`;
     case "deregistered":
       return "# deregistered\n";
     case "restored": {
@@ -59,7 +61,7 @@ export function parseMarkerLine(line: string): LogMarker | null {
     return { type: "store", store: match[1]!, after: Number(match[2]), id: match[3]! };
   }
   if ((match = EPOCHS_PATTERN.exec(line)) !== null) {
-    return { type: "epochs", epochs: parseEpochs(match[1]!) };
+    return { type: match[1] as "epochs" | "abandoned", epochs: parseEpochs(match[2]!) };
   }
   if ((match = RESTORED_PATTERN.exec(line)) !== null) {
     return { type: "restored", after: Number(match[1]), upTo: Number(match[2] ?? match[1]) };
@@ -73,20 +75,25 @@ export function parseMarkerLine(line: string): LogMarker | null {
 /** Formats a checkpoint, including the line break. */
 export function formatCheckpointLine(state: LogState, id: MemberId): string {
   const at = state.at === undefined ? "" : ` at ${state.at}`;
+  const abandoned = state.abandoned === undefined
+    ? ""
+    : ` abandoned${formatEpochs(state.abandoned)}`;
   const epochs = state.epochs === undefined ? "" : ` epochs${formatEpochs(state.epochs)}`;
   const status = state.isMember ? "member" : "deregistered";
-  return `# checkpoint ${state.store} after ${state.logged} for ${id}${at}${epochs} ${status}\n`;
+  const head = `# checkpoint ${state.store} after ${state.logged} for ${id}`;
+  return `${head}${at}${abandoned}${epochs} ${status}\n`;
 }
 
 /** Parses a line without its line break. Returns null if it isn't an intact checkpoint. */
 export function parseCheckpointLine(line: string): { id: MemberId; state: LogState } | null {
-  const [, store, logged, id, at, epochs, status] = CHECKPOINT_PATTERN.exec(line) ?? [];
+  const [, store, logged, id, at, abandoned, epochs, status] = CHECKPOINT_PATTERN.exec(line) ?? [];
   if (store === undefined || id === undefined) return null;
   const state = {
     store,
     logged: Number(logged),
     isMember: status === "member",
     ...(at === undefined ? {} : { at: Number(at) }),
+    ...(abandoned === undefined ? {} : { abandoned: parseEpochs(abandoned) }),
     ...(epochs === undefined ? {} : { epochs: parseEpochs(epochs) }),
   };
   return { id, state };
@@ -105,7 +112,7 @@ function parseEpochs(text: string): Epoch[] {
  * Whether a line that failed to parse looks like a marker that determines where the log resumes.
  */
 export function isDamagedMarker(line: string): boolean {
-  return /^# (?:store \S+ after \d|epochs \S+@\d|deregistered\S)/.test(line);
+  return /^# (?:store \S+ after \d|(?:epochs|abandoned) \S+@\d|deregistered\S)/.test(line);
 }
 
 /** Describes a loss for the user. */

@@ -208,7 +208,7 @@ export interface LogTail {
 const CHUNK_BYTES = 64 * 1024;
 
 /** How much of a line to read: enough for the longest checkpoint, which lists epochs. */
-const MAX_LINE_HEAD_BYTES = 1024 + MAX_EPOCHS * (MAX_EPOCH_ID_LENGTH + 17);
+const MAX_LINE_HEAD_BYTES = 1024 + 2 * MAX_EPOCHS * (MAX_EPOCH_ID_LENGTH + 17);
 
 /** The maximum length of a log's first line, which is a `store` marker. */
 const MAX_FIRST_LINE_BYTES = 400;
@@ -244,14 +244,18 @@ export async function readLogTail(file: SeekableFile, size: number): Promise<Log
   return await readTailBeforeTornMarker(file, tail) ?? tail;
 }
 
-/** If the last line is a `store` marker that has lost its epochs, returns the tail without it. */
+/** If the log ends in a `store` marker that has lost its epochs, returns the tail without it. */
 async function readTailBeforeTornMarker(
   file: SeekableFile,
-  { id, length }: LogTail,
+  { id, length }: Pick<LogTail, "id" | "length">,
 ): Promise<LogTail | null> {
   const bytes = await readRange(file, Math.max(0, length - MAX_LINE_HEAD_BYTES), length);
   const line = bytes.subarray(bytes.lastIndexOf(NEWLINE, -2) + 1);
-  if (parseMarkerLine(new TextDecoder().decode(line).trimEnd())?.type !== "store") return null;
+  const type = parseMarkerLine(new TextDecoder().decode(line).trimEnd())?.type;
+  if (type === "abandoned") {
+    return await readTailBeforeTornMarker(file, { id, length: length - line.length });
+  }
+  if (type !== "store") return null;
   try {
     const previous = await readTailAt(file, length - line.length);
     return previous.id === id && storeMarkerNeedsEpochs(previous.state) ? previous : null;
@@ -267,6 +271,7 @@ async function readTailAt(file: SeekableFile, intactLength: number): Promise<Log
   let lastMessageAt: number | undefined;
   let isMember = true;
   let epochs: readonly Epoch[] | undefined;
+  let abandoned: readonly Epoch[] | undefined;
   for await (const { head, offset } of readLineHeadsBackwards(file, intactLength)) {
     if (hasInnerCr(head)) throw new SyntaxError(BAD_LINE_ENDINGS_REASON);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
@@ -283,6 +288,7 @@ async function readTailAt(file: SeekableFile, intactLength: number): Promise<Log
     }
     if (marker?.type === "deregistered") isMember = false;
     if (marker?.type === "epochs") epochs ??= marker.epochs;
+    if (marker?.type === "abandoned") abandoned ??= marker.epochs;
     const base = marker?.type === "store"
       ? { id: marker.id, state: applyMarker(EMPTY_STATE, marker) }
       : parseCheckpointLine(head.trimEnd());
@@ -292,6 +298,7 @@ async function readTailAt(file: SeekableFile, intactLength: number): Promise<Log
       logged: Math.max(base.state.logged, lastSeq ?? 0),
       isMember: isMember && base.state.isMember,
       ...(epochs === undefined ? {} : { epochs }),
+      ...(abandoned === undefined ? {} : { abandoned }),
       ...(lastSeq === null ? {} : { at: lastMessageAt }),
     };
     return { id: base.id, state, length: intactLength, checkpointOffset: offset };

@@ -9,10 +9,11 @@
  * - for each restore that the store has recorded, before the first message stored after that.
  *
  * Both markers are also required by the end of the run, if the member is online then. A participant
- * can't detect a restore that was never recorded and that lost nothing in its log. A message that a
- * restore has lost and that the log has marked as lost may appear again: its sender may resend it,
- * or a later backup may bring it back. A `store` marker with an unrelated name is accepted instead
- * of `restored` only if the store has lost everything, including its name.
+ * can't detect a restore that was never recorded and that lost nothing in its log. A `store` marker
+ * with an unrelated name is accepted instead of `restored` only if the store has lost everything,
+ * including its name.
+ *
+ * No message may appear twice, even if a restore has lost it and a later one has brought it back.
  */
 
 import type {
@@ -71,8 +72,7 @@ class LogChecker {
           seq,
         };
     }
-    const isMarkedLost = this.#isMarkedLost.get(message);
-    if (isMarkedLost === false) {
+    if (this.#isMarkedLost.has(message)) {
       return { property: "once", problem: `has message ${seq} twice`, seq };
     }
     const violation =

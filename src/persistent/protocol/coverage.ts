@@ -20,6 +20,8 @@ export const PERSISTENT_COVERAGE_POINTS = {
   restoreDetected: new CoveragePoint("a participant's log showed that the store had been restored"),
   readmitted: new CoveragePoint("a member that a restore had removed was readmitted"),
   revivedMemberRemoved: new CoveragePoint("a member that a restore had revived was removed again"),
+  branchRevisited: new CoveragePoint("a log skipped messages that it had from an abandoned branch"),
+  offerDoubted: new CoveragePoint("a participant asked a coordinator to prove that it still leads"),
   deletedMessagesSkipped: new CoveragePoint(
     "a member skipped messages that had been deleted from the store",
   ),

@@ -1,9 +1,13 @@
 /**
  * The metadata in a participant's log: its marker lines, the state that results from them, and the
  * gaps that are reported to the user.
+ *
+ * A restore makes a log leave a branch of the store's history, and a later restore may bring that
+ * branch back. Branches have no order, so the log remembers how far it got in each one.
  */
 
 import type { Millis } from "../../base/process.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { MemberId } from "./messages.ts";
 import {
   compareLogWithStore,
@@ -12,6 +16,7 @@ import {
   type LogPosition,
   type LogRelation,
   type Loss,
+  MAX_EPOCHS,
   type Timeline,
 } from "./store_history.ts";
 
@@ -27,6 +32,11 @@ export interface LogState {
   readonly isMember: boolean;
   /** The latest epochs of `store`, if a coordinator has sent any. */
   readonly epochs?: readonly Epoch[] | undefined;
+  /**
+   * The epochs of the branches that the log has left, oldest first. Here, `after` is the last
+   * message of the epoch that the log has or doesn't need.
+   */
+  readonly abandoned?: readonly Epoch[] | undefined;
 }
 
 /** A log line that isn't a message. */
@@ -40,6 +50,8 @@ export type LogMarker =
   }
   /** The epochs of the most recently named store. */
   | { readonly type: "epochs"; readonly epochs: readonly Epoch[] }
+  /** See {@linkcode LogState.abandoned}. It follows each `store` marker, unless it is empty. */
+  | { readonly type: "abandoned"; readonly epochs: readonly Epoch[] }
   /** The membership has ended. */
   | { readonly type: "deregistered" }
   | LossMarker;
@@ -92,7 +104,7 @@ export interface Offer extends Timeline {
 
 /** The result of applying an offer to a log. */
 export interface OfferResult extends LogUpdate {
-  /** The log agrees with the offered store up to this message. */
+  /** The branch that the log was on agrees with the offered store up to this message. */
   readonly agreedUpTo: number;
 }
 
@@ -101,6 +113,8 @@ export function applyMarker(state: LogState, marker: LogMarker): LogState {
   switch (marker.type) {
     case "store":
       return { store: marker.store, logged: marker.after, isMember: true };
+    case "abandoned":
+      return { ...state, abandoned: marker.epochs };
     case "epochs":
       return { ...state, epochs: marker.epochs };
     case "deregistered":
@@ -113,19 +127,21 @@ export function applyMarker(state: LogState, marker: LogMarker): LogState {
 
 /**
  * Whether a `store` marker that follows this state is complete only with an `epochs` marker. Alone,
- * it would erase the epochs that reveal a restore. So if a crash leaves it as the log's last line, it
- * is removed like any torn write.
+ * it would erase the epochs that reveal a restore. So if a crash leaves it as the log's last line, or
+ * with only its `abandoned` marker, it is removed like any torn write.
  */
-export function storeMarkerNeedsEpochs({ epochs = [] }: LogState): boolean {
-  return epochs.length > 0;
+export function storeMarkerNeedsEpochs({ epochs = [], abandoned }: LogState): boolean {
+  return epochs.length > 0 || abandoned !== undefined;
 }
 
 /** Returns the markers that start a new file of an existing log. */
-export function headerMarkers({ store, logged, isMember, epochs = [] }: LogState, id: MemberId) {
+export function headerMarkers(state: LogState, id: MemberId) {
+  const { store, logged, isMember, epochs = [], abandoned } = state;
   const markers: LogMarker[] = [];
   if (store === null) return markers;
   markers.push({ type: "store", store, after: logged, id });
-  if (epochs.length > 0) markers.push({ type: "epochs", epochs });
+  if (abandoned !== undefined) markers.push({ type: "abandoned", epochs: abandoned });
+  if (storeMarkerNeedsEpochs(state)) markers.push({ type: "epochs", epochs });
   if (!isMember) markers.push({ type: "deregistered" });
   return markers;
 }
@@ -152,15 +168,21 @@ export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
     : relation.type === "restored"
     ? relation.agreedUpTo
     : 0;
-  const gaps = findGaps(state, offer, relation, agreedUpTo);
+  const epochs = offer.history?.epochs ?? [];
+  const loggedUpTo = Math.max(agreedUpTo, lastAbandonedSeq(state, epochs));
+  if (loggedUpTo > agreedUpTo) PERSISTENT_COVERAGE_POINTS.branchRevisited.hit();
+  const gaps = findGaps(state, offer, relation, loggedUpTo);
   const markers: LogMarker[] = gaps.filter((gap) =>
     gap.type === "restored" || gap.type === "deleted"
   );
 
   const { store, id, after } = offer;
-  const needsStoreMarker = relation.type !== "same" || !state.isMember || after > agreedUpTo;
+  const resumeAfter = Math.max(after, loggedUpTo);
+  const needsStoreMarker = relation.type !== "same" || !state.isMember || resumeAfter > agreedUpTo;
   if (needsStoreMarker) {
-    markers.push({ type: "store", store, after: Math.max(after, agreedUpTo), id });
+    markers.push({ type: "store", store, after: resumeAfter, id });
+    const abandoned = abandonAfter(state, agreedUpTo);
+    if (abandoned.length > 0) markers.push({ type: "abandoned", epochs: abandoned });
   }
 
   const previousEpochs = needsStoreMarker ? [] : state.epochs ?? [];
@@ -169,12 +191,37 @@ export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
   const isVerified = previousEpochs.length > 0 || needsStoreMarker ||
     offer.grantedRequest !== null ||
     after === agreedUpTo;
-  const epochs = offer.history?.epochs ?? [];
   const hasNewEpochs = isVerified && epochs.at(-1)?.id !== previousEpochs.at(-1)?.id;
   if (hasNewEpochs || needsStoreMarker && storeMarkerNeedsEpochs(state)) {
     markers.push({ type: "epochs", epochs });
   }
   return { markers, gaps, agreedUpTo };
+}
+
+/** Returns the abandoned epochs of a log that leaves its branch after message `agreedUpTo`. */
+function abandonAfter(state: LogState, agreedUpTo: number): readonly Epoch[] {
+  const { logged, epochs = [] } = state;
+  let { abandoned = [] } = state;
+  for (const [i, { id, after }] of epochs.entries()) {
+    const end = Math.min(logged, epochs[i + 1]?.after ?? Infinity);
+    const earlierEnd = abandoned.find((epoch) => epoch.id === id)?.after ?? 0;
+    if (end <= Math.max(after, agreedUpTo, earlierEnd)) continue;
+    abandoned = [...abandoned.filter((epoch) => epoch.id !== id), { id, after: end }];
+  }
+  return abandoned.slice(-MAX_EPOCHS);
+}
+
+/**
+ * Returns a store's last message that a log has passed on an abandoned branch, or 0. The log has
+ * passed all earlier ones too, because the messages before an epoch are the same in every branch.
+ */
+function lastAbandonedSeq({ abandoned = [] }: LogState, storeEpochs: readonly Epoch[]): number {
+  let last = 0;
+  for (const { id, after } of abandoned) {
+    const i = storeEpochs.findIndex((epoch) => epoch.id === id);
+    if (i >= 0) last = Math.max(last, Math.min(after, storeEpochs[i + 1]?.after ?? Infinity));
+  }
+  return last;
 }
 
 function findGaps(state: LogState, offer: Offer, relation: LogRelation, agreedUpTo: number): Gap[] {
@@ -193,7 +240,8 @@ function findGaps(state: LogState, offer: Offer, relation: LogRelation, agreedUp
     }
     return after === 0 ? gaps : [{ type: "new log", last: after }, ...gaps];
   }
-  if (relation.type === "unrelated") return [{ type: "other store" }];
+  if (relation.type === "unrelated") gaps.push({ type: "other store" });
+  if (relation.type === "unrelated" && agreedUpTo === 0) return gaps;
 
   const deletions = isNewMember ? [] : history?.deletions.toSorted((a, b) => a.first - b.first);
   let first = agreedUpTo + 1;

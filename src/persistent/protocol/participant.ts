@@ -98,7 +98,7 @@ export type OpenResult =
     readonly replaces: number | null;
   }
   /**
-   * The log shows that the store was restored. The host reports this to the coordinator, which then
+   * The log contradicts the store's history. The host reports this to the coordinator, which then
    * opens another connection.
    */
   | { readonly type: "diverged"; readonly position: LogPosition }
@@ -140,6 +140,8 @@ export class Participant {
   #hasSessionMismatch = false;
   /** Whether another process has taken over, and this process hasn't been online since. */
   #isReplaced = false;
+  /** The store name in the latest `open`, if its sender was asked to confirm that it leads. */
+  #doubtedStore: string | null = null;
   #acknowledgedUpTo = -1;
   #acknowledgeAt: Millis = Infinity;
 
@@ -396,7 +398,10 @@ export class Participant {
       return refuse(`${this.#id} hasn't asked for this session`);
     }
     this.#hasSessionMismatch = false;
-    const update = this.#continueLog({ store, history, after });
+    const isDoubted = this.#doubtedStore !== store && this.#mayBeDeposed({ store, history });
+    this.#doubtedStore = isDoubted ? store : null;
+    if (isDoubted) PERSISTENT_COVERAGE_POINTS.offerDoubted.hit();
+    const update = isDoubted ? null : this.#continueLog({ store, history, after });
     if (update === null) return { type: "diverged", position: logEndPosition(this.#logState)! };
     const replaces = this.#link;
     if (replaces !== null) PERSISTENT_COVERAGE_POINTS.linkReplaced.hit();
@@ -406,6 +411,16 @@ export class Participant {
     const result = { type: "opened", logged: this.#syncedUpTo, update, replaces } as const;
     const { logged, at } = this.#logState;
     return logged === result.logged && at !== undefined ? { ...result, at } : result;
+  }
+
+  /**
+   * Whether an offer within a session is for a store that doesn't descend from the log's. It may be
+   * a late offer from a deposed leader, which can't make another after a `diverged` reply.
+   */
+  #mayBeDeposed({ store, history }: Timeline): boolean {
+    const logStore = this.#logState.store;
+    if (this.#sessionStart === null || store === logStore || history === undefined) return false;
+    return !history.restores.some((restore) => restore.store === logStore);
   }
 
   /**

@@ -100,6 +100,8 @@ export class ParticipantDisk {
   crash(): void {
     this.#crashCount++;
     const lines = this.#unsyncedLines.slice(0, this.#random.below(this.#unsyncedLines.length + 1));
+    const isAbandoned = (line?: LogLine) => line && "type" in line && line.type === "abandoned";
+    if (isAbandoned(lines.at(-1))) lines.pop();
     const last = lines.at(-1);
     const isTorn = last !== undefined && "store" in last &&
       storeMarkerNeedsEpochs(stateAfter(this.durableState, lines.slice(0, -1)));
@@ -142,8 +144,9 @@ export class ParticipantDisk {
           text: decodePayload(payload),
         });
         this.#world.waitTracker.recordLogged(member, seq);
-      } else if (line.type !== "epochs") {
+      } else if (line.type !== "epochs" && line.type !== "abandoned") {
         this.#world.recordEvent({ event: "marker", member, marker: line });
+        if (line.type === "store") this.#world.waitTracker.recordResumed(member, line.after);
       }
     }
   }

@@ -302,6 +302,12 @@ export class WaitTracker {
     this.#advanceLog(tracked, seq);
   }
 
+  /** Records that a log needs no message up to `seq`, such as those of a branch that is back. */
+  recordResumed(machineNumber: MemberNumber, seq: number): void {
+    const tracked = this.#processes[machineNumber]!;
+    if (seq > tracked.loggedUpTo) this.#advanceLog(tracked, seq);
+  }
+
   /** Records the end of the wait for a reply to a request that was sent at `since`. */
   recordWaitEnd(machineNumber: MemberNumber, since: Millis): void {
     const tracked = this.#processes[machineNumber]!;

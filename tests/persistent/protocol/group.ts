@@ -92,6 +92,7 @@ export class Member {
 
   update({ markers, gaps }: LogUpdate): void {
     this.log = markers.reduce(applyMarker, this.log);
+    this.core.markSynced(this.log.logged);
     for (const gap of gaps) {
       this.lines.push(`(${Object.values(gap).filter((value) => value !== false).join(" ")})`);
     }
@@ -140,6 +141,12 @@ export class Group {
       recordRestore(this.log, this.newId(), { after: this.log.lastSeq, upTo }, this.#now);
       this.log.commit();
     }
+    this.restart();
+  }
+
+  /** Starts a new, empty store. */
+  replaceStore(): void {
+    this.log = new LossyLog(this.newId());
     this.restart();
   }
 

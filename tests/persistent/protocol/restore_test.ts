@@ -11,7 +11,7 @@ import {
   recordDeletion,
   recordRestore,
 } from "../../../src/persistent/protocol/store_history.ts";
-import { Group, TD_MS } from "./group.ts";
+import { Group, type Member, TD_MS } from "./group.ts";
 
 /** Ben is away while Ada sends a and b, and a backup is made. Both then get the message `lost`. */
 function withBackup() {
@@ -284,4 +284,107 @@ Deno.test("a member with a new log is notified of a restore", () => {
   group.restore(backup, 3);
   ben.log = { store: null, logged: 0, isMember: false };
   assert.ok(ben.join().lines.includes("(restored 2 3)"));
+});
+
+function texts({ lines }: Member): string[] {
+  return lines.filter((line) => !line.startsWith("(restored"));
+}
+
+/** Ada sends a, b, c and d. One backup ends with a, and one with c. Ben gets only a and b. */
+function withTwoBackups(betweenBackups: (group: Group) => void = () => {}) {
+  const group = new Group();
+  const [ada, ben] = [group.member("ada").join(), group.member("ben").join()];
+  ada.send("a");
+  const earlier = group.backup();
+  ada.send("b");
+  ben.leave();
+  betweenBackups(group);
+  ada.send("c");
+  const later = group.backup();
+  ada.send("d");
+  return { group, ada, ben, earlier, later };
+}
+
+for (const [how, upTo] of [["recorded", 4], ["unnoticed", undefined]] as const) {
+  for (const sent of [[], ["x"], ["x", "y", "z", "zz"]]) {
+    for (const restarts of [false, true]) {
+      const name = `${how}, ${sent.length} sent in between, ${
+        restarts ? "two epochs" : "one epoch"
+      }`;
+      Deno.test(`a later backup after an earlier one repeats and skips nothing: ${name}`, () => {
+        const { group, ada, ben, earlier, later } = withTwoBackups((group) => {
+          if (restarts) group.restart();
+        });
+        group.restore(earlier, upTo);
+        ben.join();
+        ada.join().send(...sent);
+        group.restore(later, upTo);
+        ben.join();
+        ada.join().send("new");
+        group.wait(1000);
+        assert.deepEqual(texts(ada), ["a", "b", "c", "d", ...sent, "new"]);
+        assert.deepEqual(texts(ben), ["a", "b", ...sent, "c", "new"]);
+      });
+    }
+  }
+
+  Deno.test(`a member that stays online while ${how} restores alternate gets each message once`, () => {
+    const { group, ada, earlier } = withTwoBackups();
+    const branches = [group.backup(), earlier];
+    for (const [i, text] of ["u", "v", "w", "x", "y"].entries()) {
+      group.restore(branches[(i + 1) % 2], upTo);
+      group.wait(2000);
+      ada.send(text);
+      branches[(i + 1) % 2] = group.backup();
+    }
+    assert.deepEqual(texts(ada), ["a", "b", "c", "d", "u", "v", "w", "x", "y"]);
+  });
+}
+
+Deno.test("a backup that is restored after a start with an empty store repeats nothing", () => {
+  const { group, ada, later } = withTwoBackups();
+  group.replaceStore();
+  ada.join().send("x").leave();
+  group.restore(later, 3);
+  assert.deepEqual(ada.join().send("new").lines.slice(4), [
+    "(other store)",
+    "x",
+    "(other store)",
+    "new",
+  ]);
+});
+
+/** Ada is online with the second of two leaders that have each recorded a restore of one backup. */
+function withDeposedLeader() {
+  const group = new Group();
+  const ada = group.member("ada").join().send("a");
+  const backup = group.backup();
+  const offer = () => {
+    const { store, history } = group.log;
+    return { store, history, id: "ada", session: ada.core.session!, after: 1 };
+  };
+  group.restore(backup, 1);
+  ada.send("lost");
+  const late = offer();
+  group.restore(backup, 2);
+  group.wait(2000);
+  ada.send("x", "y");
+  return { group, ada, late };
+}
+
+Deno.test("a late offer from a deposed leader leaves the log as it is", () => {
+  const { ada, late } = withDeposedLeader();
+  assert.equal(ada.core.open(0, late, 0).type, "diverged");
+  assert.deepEqual(ada.send("z").lines.slice(-3), ["x", "y", "z"]);
+});
+
+Deno.test("a log that has followed a deposed leader repeats nothing when it returns", () => {
+  const { group, ada, late } = withDeposedLeader();
+  ada.core.open(0, late, 0);
+  const result = ada.core.open(0, late, 0);
+  assert.ok(result.type === "opened");
+  ada.update(result.update);
+  group.restart();
+  group.wait(2000);
+  assert.deepEqual(texts(ada.send("z")), ["a", "lost", "x", "y", "z"]);
 });

@@ -66,7 +66,7 @@ longTest("dozens of replicated groups keep their guarantees under all faults", (
   const coveragePoints = Object.values(REPLICATION_COVERAGE_POINTS);
   const before = coveragePoints.map(({ hits }) => hits);
   const unreached = () => coveragePoints.filter(({ hits }, i) => hits === before[i]);
-  for (let seed = 1; seed <= effort(92, 92) || seed <= 400 && unreached().length > 0; seed++) {
+  for (let seed = 1; seed <= effort(110, 110) || seed <= 400 && unreached().length > 0; seed++) {
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
   const never = Object.entries(faults).filter(([, count]) => count === 0).map(([kind]) => kind);
@@ -114,7 +114,7 @@ REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ maker
     witness: /^the log of . records a restore, but there was none$/,
     from: 172,
   },
-  "trimmed-taken-for-failure": { witness: /had healed: no coordinator is the leader$/ },
+  "trimmed-taken-for-failure": { witness: /had healed: no coordinator is the leader$/, from: 87 },
   "snapshot-restore-unrecorded": {
     witness: /^the log of . doesn't record a restore that the store/,
     from: 161,

@@ -164,8 +164,11 @@ export class Term implements CoordinatorCore {
     at?: Millis,
     divergedEnd?: LogPosition,
   ): void {
-    const handle = (time: Millis) =>
+    const handle = (time: Millis) => {
+      // The log may follow a later leader. It accepts the next offer, so prove the leadership first.
+      this.#isWriteForced ||= divergedEnd !== undefined;
       this.#coordinator.linkOpened(link, id, session, loggedUpTo, time, at, divergedEnd);
+    };
     // The coordinator compares `at`, the time of the participant's last message, with the time of
     // the stored copy.
     const prepare = () => this.#context.log.load(loggedUpTo - 1);

@@ -100,7 +100,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     const world = this.#world;
     const { faults, adminRequests = 0 } = world.options;
     world.scheduleFaults(adminRequests, () => this.#sendOperatorRequest());
-    world.scheduleFaults(faults.isolations, () => this.#isolate());
+    world.scheduleFaults(faults.isolations, () => this.#isolate(this.#pickProcess(), false));
     world.scheduleFaults(faults.serverCrashes, () => this.#failServer("crashed"));
     world.scheduleFaults(faults.serverCuts, () => {
       this.#failServer(this.#random.chance(0.5) ? "cut" : "stopped");
@@ -112,6 +112,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
       isIdle: () => this.#leader?.term?.isInTurn === false,
       terms: () => this.#termTracker.names,
       killAll: () => this.#processes.forEach((process) => process?.crashAfter(0)),
+      isolateLeader: () => this.#isolate(this.#leader, true),
     });
     this.#termTracker.operator = operator;
     operator.scheduleActions();
@@ -237,15 +238,14 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     });
   }
 
-  #isolate(): void {
-    const process = this.#pickProcess();
+  #isolate(process: SimulatedReplica | undefined, isTotal: boolean): void {
     if (process === undefined) return;
     const { counts, net, options: { faults } } = this.#world;
     counts.isolations++;
     const until = this.#world.drawFaultEnd(faults.outageMaxMs);
-    const isCutFromServers = this.#random.chance(0.7);
+    const isCutFromServers = isTotal || this.#random.chance(0.7);
     if (isCutFromServers) process.connection.cutUntil = until;
-    if (!isCutFromServers || this.#random.chance(0.3)) {
+    if (isTotal || !isCutFromServers || this.#random.chance(0.3)) {
       net.isolateCoordinator(process.coordinator, until);
     }
   }

@@ -24,6 +24,9 @@ const REPLICATED_SHARE = 0.15;
 /** The share of runs with servers in which an operator may change the stream or the bucket. */
 const OPERATOR_SHARE = 0.4;
 
+/** The share of runs with servers in which restores are so frequent that they undo each other. */
+const MANY_RESTORES_SHARE = 0.2;
+
 type OperatorFault = "purges" | "trims" | "bucketLosses" | "snapshotRestores" | "sizeLimits";
 
 /** Returns whether a seed's run has servers. Used only if the options don't specify that. */
@@ -71,6 +74,7 @@ function drawOperatorFaults(random: Random): Pick<ReplicationFaults, OperatorFau
     bucketLosses: maybeUpTo(2),
     snapshotRestores: maybeUpTo(2),
     sizeLimits: maybeUpTo(2),
+    ...(random.chance(MANY_RESTORES_SHARE) ? { snapshotRestores: 4 + random.below(5) } : {}),
   };
 }
 

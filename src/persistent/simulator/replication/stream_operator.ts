@@ -50,6 +50,8 @@ export interface OperatedCoordinators {
   /** Returns the names of all terms so far. */
   terms(): Iterable<string>;
   killAll(): void;
+  /** Delays the leader's packets, so that its offers arrive after those of the next leader. */
+  isolateLeader(): void;
 }
 
 export class StreamOperator implements OperatorObserver {
@@ -226,6 +228,9 @@ export class StreamOperator implements OperatorObserver {
     this.#replaceStream({ ...stream, isRestored: this.#random.chance(0.2) });
     if (this.#random.chance(0.7)) this.#replaceParts({ bucket });
     this.#maybeKillAll();
+    if (!this.#hasKilledCoordinators && this.#random.chance(0.5)) {
+      this.#coordinators.isolateLeader();
+    }
   }
 
   #limitSize(): void {

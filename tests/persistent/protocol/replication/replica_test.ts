@@ -219,3 +219,16 @@ Deno.test("a second coordinator at a new store waits for a server that has its c
   stage.pass(400);
   assert.equal(two.leader?.name, "one");
 });
+
+Deno.test("a leader proves that it leads before it repeats an offer that a log has doubted", () => {
+  const stage = new Stage();
+  const one = stage.start("one");
+  one.ask("register", "ada", "session");
+  const term = one.term!;
+  const position = { store: "another", logged: 0, epochs: [], isMember: true };
+  const appends = one.count("append");
+  term.linkOpened(1, "ada", "session", 0, one.now, undefined, position);
+  one.watchDeadline();
+  stage.pass(20);
+  assert.equal(one.count("append"), appends + 1);
+});
