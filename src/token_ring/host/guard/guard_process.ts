@@ -354,7 +354,8 @@ class Guard {
     if (this.#isTerminating || (wasInterrupted && exit.code !== 0)) return exit;
     const killed: KilledProcess[] = [];
     for (const pid of pids) killed.push({ pid, name: await processName(pid).catch(() => "") });
-    return { ...exit, killed };
+    // The job's work is incomplete, although the command itself has succeeded.
+    return { ...exit, code: killed.length > 0 ? exit.code || 1 : exit.code, killed };
   }
 
   async #hasSurvivors(): Promise<boolean> {

@@ -210,14 +210,14 @@ test("a command's background work finishes under the lock, without a warning", a
   assert.equal(await run.witness.end(), "done\n");
 });
 
-test("background work that takes too long is killed, and a warning names it", async () => {
+test("background work that takes too long is killed and named, and the job fails", async () => {
   const warnings: string[] = [];
   await using run = await GuardedScript.run(
     'trap "" TERM; sleep 1000 & until [ $(cat /proc/$!/comm) = sleep ]; do :; done; echo $! >&9',
     undefined,
     { backgroundWaitMs: 100, warn: (reason) => warnings.push(reason) },
   );
-  assert.equal((await run.ended).code, 0);
+  assert.equal((await run.ended).code, 1);
   const pid = parseInt(await run.witness.end());
   assert.match(warnings.join("\n"), new RegExp(`^killed the .*: sleep \\(PID ${pid}\\)\\. .*$`));
 }, true);
