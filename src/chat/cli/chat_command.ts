@@ -91,7 +91,7 @@ export const command: Command<ChatOptions> = {
     "stderr has the notices. With --json, stdout has the events listening, waiting, " +
     "view, deliver, earlier, silent, heard, blocked, outside, who, generating, trace, warning and " +
     "undelivered. 'undelivered' means that no other member has seen your final lines; the exit " +
-    "code is then 1.",
+    "code is then 1, as it is if a line of a script was refused.",
   ],
   parser,
   examples: {

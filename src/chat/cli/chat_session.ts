@@ -44,6 +44,7 @@ export class ChatSession {
   #hasChatStarted = false;
   #rejectionReason: string | null = null;
   #hasEnded = false;
+  #refusedCount = 0;
   /** Typed or pasted lines that are waiting for room in the send queue. */
   readonly #backlog: string[] = [];
   #member: ChatMember | null = null;
@@ -98,6 +99,11 @@ export class ChatSession {
     } else if (!this.#hasChatStarted && this.#inFlight > inFlightBefore) {
       this.output.notice("The line will be sent when the chat starts");
     }
+  }
+
+  /** The number of input lines that were refused. */
+  get refusedCount(): number {
+    return this.#refusedCount + this.output.rejectedCount;
   }
 
   /** The number of typed lines that the chat has not accepted yet. */
@@ -167,8 +173,7 @@ export class ChatSession {
       case "empty":
         return true;
       case "invalid":
-        this.output.printWarning(input.reason);
-        return true;
+        return this.#refuse(input.reason);
       case "command":
         void CHAT_COMMANDS.find(input.command)!.run(this, "");
         return true;
@@ -178,15 +183,17 @@ export class ChatSession {
   }
 
   #trySendText(text: string): boolean {
-    if (this.#isWitness) {
-      this.output.printWarning("a witness can't send lines; not sent");
-      return true;
-    }
+    if (this.#isWitness) return this.#refuse("a witness can't send lines; not sent");
     if (this.#encoder.encode(text).length > MAX_LINE_BYTES) {
-      this.output.printWarning(`a line must not exceed ${MAX_LINE_BYTES} bytes; not sent`);
-      return true;
+      return this.#refuse(`a line must not exceed ${MAX_LINE_BYTES} bytes; not sent`);
     }
     return this.#tryMulticast(text);
+  }
+
+  #refuse(reason: string): true {
+    this.#refusedCount++;
+    this.output.printWarning(reason);
+    return true;
   }
 
   #maybeStartGenerator(): void {

@@ -110,7 +110,9 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   if (undeliveredCount > 0) output.reportUndelivered(undeliveredCount);
   if (session.rejectionReason !== null) throw new Error(session.rejectionReason);
   if (malformedCount > 0) terminal.warn(describeMalformed(malformedCount));
-  return signals.exitCode(undeliveredCount > 0 ? 1 : 0);
+  // A person has seen the warning, and could type the line again.
+  const hasSkippedLines = session.refusedCount > 0 && !terminal.isStdinTerminal;
+  return signals.exitCode(undeliveredCount > 0 || hasSkippedLines ? 1 : 0);
 }
 
 /** Returns null if the input ends or a signal arrives while the user is asked for a name. */

@@ -109,12 +109,14 @@ export class Prompt implements Disposable {
    * terminal or a lab started the node.
    */
   async #readScript(options: PromptOptions): Promise<void> {
-    const { feed, onQuit = () => feed("quit"), onScriptEnd } = options;
+    const { output, feed, onQuit = () => feed("quit"), onScriptEnd } = options;
     const { stop } = this.signals;
     for (;;) {
       const line = await this.#terminal.nextLine(stop).catch(() => null);
       if (line === null) break;
-      await feed(line);
+      // The decoder has replaced invalid bytes, so the line would be sent with other text.
+      if (line.includes("\uFFFD")) output.reject("stdin", "a line isn't valid UTF-8; not executed");
+      else await feed(line);
     }
     if (stop.aborted) return;
     if (this.#terminal.isStdinTerminal || Deno.env.has(LAB_VARIABLE)) await onQuit();

@@ -348,9 +348,6 @@ export class Terminal {
     try {
       const line = await this.#lineReader.next(signal);
       if (line === null && !signal?.aborted) this.checkForHangUp();
-      if (line?.includes("\uFFFD")) {
-        this.warn("a line of stdin has characters that aren't valid UTF-8");
-      }
       return line;
     } catch (error) {
       if (!this.#output.isHangUp(this.#streams.stdin, error)) throw error;

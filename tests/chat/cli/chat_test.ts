@@ -270,6 +270,17 @@ ioTest("lines are as they were typed, and others can't write to one's terminal",
   );
 });
 
+for (const line of ["x".repeat(70_000), "/usr/bin/env", "caf\uFFFD"]) {
+  ioTest(`a script fails if its line ${line.slice(0, 12)} isn't sent`, async () => {
+    await using chats = Chats.of("alice", "bob");
+    const [alice, bob] = [chats.start("alice"), chats.start("bob")];
+    await bob.type(`${line}\nlast\n/quit\n`);
+    await delivered(alice, "bob", "last");
+    assert.deepEqual(linesOf(alice).map(({ text }) => text), ["last"]);
+    assert.equal((await bob.end()).code, 1);
+  });
+}
+
 ioTest("a seed generates the same lines again, and each name others", async () => {
   const generated = async () => {
     await using chats = Chats.of("alice", "bob");
