@@ -22,6 +22,7 @@ const PYTHON_MODULES = [
   "_state",
   "_json_values",
   "_checker",
+  "_archive",
   "_calls",
   "_reads",
   "_group",

@@ -741,6 +741,7 @@ import "./waiter_test.ts";
 /** @import {} from "./member/client/calls_test.ts" */
 /** @import {} from "./member/client/durable_calls_test.ts" */
 /** @import {} from "./member/client/group_test.ts" */
+/** @import {} from "./member/client/id_archive_test.ts" */
 /** @import {} from "./member/client/reads_test.ts" */
 /** @import {} from "./member/client/restores_test.ts" */
 /** @import {} from "./member/client/snapshots_test.ts" */

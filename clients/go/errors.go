@@ -15,11 +15,11 @@ func (err RefusedError) Error() string { return string(err) }
 // ErrIDReused means that the ID belongs to a different request, so this one wasn't applied.
 var ErrIDReused = errors.New("this ID was used for a different request")
 
-// ErrResultUnknown means that the request was applied, but this program doesn't have the result.
+// ErrResultUnknown means that the request, or one with its ID, was applied, but this program doesn't have
+// the result.
 var ErrResultUnknown = errors.New("applied, with an unknown result")
 
-// ErrOutcomeUnknown means that a call waited until the group may have forgotten its ID. This attempt wasn't
-// applied, but a retry at another member may have been.
+// ErrOutcomeUnknown no longer occurs.
 var ErrOutcomeUnknown = errors.New("the call waited too long: only a retry may have been applied")
 
 // ErrLeft is what Do, Read, Wait and WaitReady return after this member has left in good order.

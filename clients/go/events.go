@@ -38,7 +38,6 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			group.isReady.Store(true)
 			if group.start == "" {
 				group.start = line.Start
-				group.calls.setReady()
 				close(group.started)
 			}
 		case "cut-off":
@@ -51,8 +50,6 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			group.calls.setPaused(line.Event == "pause")
 		case "readable":
 			group.reads.answer(line.Count)
-		case "expired":
-			group.calls.expire(line.Seq)
 		case "applied-wanted":
 			group.calls.reply(encodeLine("applied", group.Position()))
 		case "diverged":
@@ -82,7 +79,8 @@ func (group *Group) deliver(line *event) {
 	id := ""
 	if strings.HasPrefix(line.Text, callPrefix) {
 		if header := callHeader.FindStringSubmatch(line.Text); header != nil {
-			id, line.Text = header[1], line.Text[len(header[0]):]
+			// A substring would keep the whole message in memory for as long as the ID is remembered.
+			id, line.Text = strings.Clone(header[1]), line.Text[len(header[0]):]
 		}
 	}
 	if id != "" && group.calls.requests.has(id) {

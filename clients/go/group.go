@@ -2,6 +2,7 @@ package mpcomm
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ type Group struct {
 	start   string        // what the first "ready" has said
 	started chan struct{} // closed at the first "ready"
 
+	session    string
+	idCount    atomic.Int64
 	position   atomic.Int64
 	hasHistory bool // whether joiners learn about earlier messages, and so about their request IDs
 	hasApplied bool
@@ -44,13 +47,18 @@ func Join(state State, options ...string) (*Group, error) {
 			group.data = value
 		}
 	}
-	var err error
+	random := make([]byte, 12)
+	_, err := rand.Read(random)
+	if err != nil {
+		return nil, err
+	}
+	group.session = fmt.Sprintf("%s%x", sessionPrefix, random)
 	if group.checker, err = newSnapshotChecker(state, group.data != "", group.hasHistory); err != nil {
 		return nil, err
 	}
 	command := exec.Command("mpcomm", append([]string{"member"}, options...)...)
 	command.Stderr = os.Stderr // What people should know.
-	command.Env = append(os.Environ(), "MPCOMM_PROGRAM_FEATURES=applied,expired")
+	command.Env = append(os.Environ(), "MPCOMM_PROGRAM_FEATURES=applied")
 	input, err := command.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -62,7 +70,7 @@ func Join(state State, options ...string) (*Group, error) {
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	group.calls = newOutbox(input)
+	group.calls = newOutbox(input, group.data != "")
 	group.reads = &pendingReads{box: group.calls, waiting: map[*pendingRead]struct{}{}}
 	go group.calls.writeBatches()
 	lines := json.NewDecoder(output)
@@ -104,7 +112,7 @@ func (group *Group) Do(text string) (any, error) {
 // Call is like Do, but decodes the result into `result` as json.Unmarshal does, unless that is nil.
 //
 // Of all calls with the same id (1 to 255 printable ASCII characters), at any member, only the first is
-// applied, and all get its result. This holds for the group's last 100,000 IDs. An empty id means none.
+// applied. All get its result while it is among the group's last 100,000. An empty id means none.
 //
 // A call keeps waiting while the member is cut off. If the context is done, or the member ends, the request
 // may or may not take effect: retry it with the same id.
@@ -127,6 +135,12 @@ func (group *Group) Call(ctx context.Context, id, request string, result any) er
 		return fmt.Errorf("%w: %v", ErrResultUnknown, err)
 	}
 	return json.Unmarshal(encoded, result)
+}
+
+// NewID returns a new request ID, which is valid at any member and after restarts. The group remembers
+// every ID for good. These take no room, and any other takes 12 bytes in memory and in snapshots.
+func (group *Group) NewID() string {
+	return fmt.Sprintf("%s:%d", group.session, group.idCount.Add(1))
 }
 
 // Read is a linearizable read: it calls inspect once the state has every message that any member had

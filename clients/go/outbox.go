@@ -1,6 +1,7 @@
 package mpcomm
 
 import (
+	"errors"
 	"io"
 	"sync"
 )
@@ -8,43 +9,37 @@ import (
 // A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
 const maxBatchBytes = 64 << 10
 
-// Before the first "ready", only the member can tell a call's age. So this much is sent despite a pause.
-const maxEarlyBytes = 16 << 20
-
 // pendingCall is a message whose sender waits for the result.
 type pendingCall struct {
 	id, digest string
-	idsAdded   int    // to the table, when the call was made
-	line       []byte // nil once it is settled
+	line       []byte
 	cancelled  <-chan struct{}
 	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
 }
 
 // outbox has the calls without a result, and the lines that wait for the member.
 type outbox struct {
-	input   io.WriteCloser
-	mutex   sync.Mutex
-	changed sync.Cond
+	input     io.WriteCloser
+	isDurable bool
+	mutex     sync.Mutex
+	changed   sync.Cond
 	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
-	requests   *requestTable
-	replies    []byte         // answers to events and requests for reads, which overtake calls
-	unsent     []*pendingCall // oldest first
-	unsentByID map[string][]*pendingCall
-	sent       map[int]*pendingCall // by seq
-	lastSeq    int
-	sentBytes  int
-	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
-	isPaused   bool
-	wasReady   bool
-	isClosed   bool
+	requests  *requestTable
+	replies   []byte               // answers to events and requests for reads, which overtake calls
+	unsent    []*pendingCall       // oldest first
+	sent      map[int]*pendingCall // by seq
+	lastSeq   int
+	isWriting bool // One write at a time keeps the lines in the order of their numbers.
+	isPaused  bool
+	isClosed  bool
 }
 
-func newOutbox(input io.WriteCloser) *outbox {
+func newOutbox(input io.WriteCloser, isDurable bool) *outbox {
 	box := &outbox{
-		input:      input,
-		requests:   newRequestTable(nil),
-		unsentByID: map[string][]*pendingCall{},
-		sent:       map[int]*pendingCall{},
+		input:     input,
+		isDurable: isDurable,
+		requests:  newRequestTable(snapshotRecord{}),
+		sent:      map[int]*pendingCall{},
 	}
 	box.changed.L = &box.mutex
 	return box
@@ -66,15 +61,18 @@ func (box *outbox) add(call *pendingCall) {
 	if box.isClosed {
 		return // The call fails when the member has ended.
 	}
-	if box.requests.has(call.id) {
-		box.settle(call, nil) // If it were sent, the ID might be evicted first.
+	if call.id != "" && box.requests.has(call.id) {
+		call.result <- box.requests.result(call.id, call.digest)
+		return
+	}
+	if call.id != "" && !box.isDurable && !box.requests.archive.fitsInline(call.id) {
+		call.result <- errors.New("the group's snapshots have no room for more IDs, except those from NewID")
 		return
 	}
 	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
 		box.pop() // Calls that time out must not pile up during a long pause.
 	}
-	call.idsAdded = box.requests.added
-	box.push(call)
+	box.unsent = append(box.unsent, call)
 	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
 	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
 		box.writeBatch()
@@ -90,14 +88,6 @@ func (box *outbox) reply(line []byte) {
 
 func (box *outbox) setPaused(isPaused bool) {
 	box.update(func() { box.isPaused = isPaused })
-}
-
-func (box *outbox) setReady() {
-	box.update(func() { box.wasReady = true })
-}
-
-func (box *outbox) holdsCalls() bool {
-	return box.isPaused && (box.wasReady || box.sentBytes >= maxEarlyBytes)
 }
 
 // close makes the writer finish what is queued, and then close the member's input.
@@ -123,17 +113,16 @@ func (box *outbox) writeBatches() {
 }
 
 func (box *outbox) canWrite() bool {
-	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.holdsCalls())
+	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.isPaused)
 }
 
 // writeBatch needs the mutex, and releases it during the write.
 func (box *outbox) writeBatch() {
 	batch := box.replies
 	box.replies = nil
-	for len(box.unsent) > 0 && !box.holdsCalls() && len(batch) < maxBatchBytes {
+	for len(box.unsent) > 0 && !box.isPaused && len(batch) < maxBatchBytes {
 		if call := box.pop(); call.isWanted() {
 			box.lastSeq++
-			box.sentBytes += len(call.line)
 			box.sent[box.lastSeq] = call
 			batch = append(batch, call.line...)
 		}
@@ -145,22 +134,10 @@ func (box *outbox) writeBatch() {
 	box.isWriting = false
 }
 
-func (box *outbox) push(call *pendingCall) {
-	box.unsent = append(box.unsent, call)
-	if call.id != "" {
-		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
-	}
-}
-
 func (box *outbox) pop() *pendingCall {
 	call := box.unsent[0]
 	box.unsent[0] = nil
 	box.unsent = box.unsent[1:]
-	if same := box.unsentByID[call.id]; len(same) == 1 && same[0] == call {
-		delete(box.unsentByID, call.id)
-	} else if len(same) > 1 && same[0] == call {
-		box.unsentByID[call.id] = same[1:]
-	}
 	return call
 }
 
@@ -169,7 +146,7 @@ func (call *pendingCall) isWanted() bool {
 	case <-call.cancelled:
 		return false
 	default:
-		return call.line != nil
+		return true
 	}
 }
 
@@ -183,67 +160,22 @@ func (box *outbox) answer(seq int, result any) {
 	}
 }
 
-// expire sends a call again if the table proves that no retry was applied, and otherwise settles it.
-// Other calls may overtake it: its caller is still blocked, so they are concurrent with it.
-func (box *outbox) expire(seq int) {
-	box.mutex.Lock()
-	defer box.mutex.Unlock()
-	call := box.sent[seq]
-	if call == nil {
-		return
-	}
-	delete(box.sent, seq)
-	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.idsAdded)
-	if isUnapplied && !box.isClosed {
-		box.push(call)
-		box.changed.Signal()
-	} else {
-		box.settle(call, ErrOutcomeUnknown)
-	}
-}
-
 // record adds an applied request to the table.
 func (box *outbox) record(id, digest, outcome string) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
 	box.requests.add(id, digest, outcome)
-	box.settleUnsent(id)
 }
 
 // restore takes over the table of a snapshot that includes this program's first `own` messages.
 func (box *outbox) restore(requests *requestTable, own int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	requests.follow(box.requests)
-	mayBeOld := box.wasReady || box.isPaused
-	hasGap := mayBeOld && !requests.hasAllSince(box.requests.added)
 	box.requests = requests
 	for seq, call := range box.sent {
 		if seq <= own {
 			delete(box.sent, seq)
-			box.settle(call, ErrResultUnknown)
+			call.result <- requests.result(call.id, call.digest)
 		}
-	}
-	for id := range box.unsentByID {
-		if hasGap || requests.has(id) {
-			box.settleUnsent(id)
-		}
-	}
-}
-
-func (box *outbox) settleUnsent(id string) {
-	for _, call := range box.unsentByID[id] {
-		box.settle(call, ErrOutcomeUnknown)
-	}
-	delete(box.unsentByID, id)
-}
-
-// settle gives a call its result from the table, or else the error.
-func (box *outbox) settle(call *pendingCall, otherwise error) {
-	call.line = nil
-	if box.requests.has(call.id) {
-		call.result <- box.requests.result(call.id, call.digest)
-	} else {
-		call.result <- otherwise
 	}
 }

@@ -6,36 +6,37 @@ import (
 	"encoding/json"
 )
 
-// requestTable has the latest request IDs. It is part of the replicated state.
+// requestTable has the IDs of all applied requests, and the latest outcomes. It is part of the replicated state.
 type requestTable struct {
 	ids          []string // oldest first
 	digests      map[string]string
 	outcomes     map[string]string // as JSON
 	outcomeBytes int
 	dropped      int // the outcomes of ids[:dropped] have been dropped
-	added        int // how many IDs this process has seen added, also through snapshots
+	archive      idArchive
 }
 
-func newRequestTable(rows [][3]string) *requestTable {
+func newRequestTable(record snapshotRecord) *requestTable {
 	table := &requestTable{digests: map[string]string{}, outcomes: map[string]string{}}
-	for _, row := range rows {
+	table.archive = newIDArchive(record.Fingerprints, record.Sessions)
+	for _, row := range record.Calls {
 		table.add(row[0], row[1], row[2])
 	}
 	return table
 }
 
 func (table *requestTable) has(id string) bool {
-	return table.digests[id] != ""
+	return table.digests[id] != "" || table.archive.has(id)
 }
 
 func (table *requestTable) add(id, digest, outcome string) {
 	table.ids = append(table.ids, id)
 	table.digests[id] = digest
-	table.added++
 	if len(table.ids) > maxRequestIDs {
 		if table.dropped == 0 {
 			table.dropOldestOutcome()
 		}
+		table.archive.add(table.ids[0])
 		delete(table.digests, table.ids[0])
 		table.ids = table.ids[1:]
 		table.dropped--
@@ -58,35 +59,24 @@ func (table *requestTable) dropOldestOutcome() {
 
 // result returns the result of an earlier request, or an error.
 func (table *requestTable) result(id, digest string) any {
-	if table.has(id) && table.digests[id] != digest {
+	if first := table.digests[id]; first != "" && first != digest {
 		return ErrIDReused
 	}
 	return decodeOutcome(table.outcomes[id])
 }
 
-// follow continues the count of the table that this one, from a snapshot, replaces.
-func (table *requestTable) follow(earlier *requestTable) {
-	table.added += earlier.added
-	// The newest ID alone proves no overlap, since it may have been used again.
-	for i := 0; i < len(table.ids) && earlier.has(table.ids[i]); i++ {
-		if table.ids[i] == earlier.ids[len(earlier.ids)-1] {
-			table.added -= i + 1
-			return
-		}
-	}
-}
-
-// hasAllSince says whether the table is sure to have every ID that was added since its count had this value.
-func (table *requestTable) hasAllSince(added int) bool {
-	return table.added-added < maxRequestIDs
-}
-
-func (table *requestTable) rows() [][3]string {
+// save returns a record without a state, which is valid until the next add.
+func (table *requestTable) save() snapshotRecord {
 	rows := make([][3]string, len(table.ids))
 	for i, id := range table.ids {
 		rows[i] = [3]string{id, table.digests[id], table.outcomes[id]}
 	}
-	return rows
+	return snapshotRecord{
+		Format:       1,
+		Fingerprints: table.archive.buckets,
+		Sessions:     table.archive.sessions,
+		Calls:        rows,
+	}
 }
 
 func digestOf(request string) string {

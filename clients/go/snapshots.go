@@ -38,6 +38,9 @@ func (group *Group) restore(line *event) error {
 	if record.Calls == nil {
 		return errors.New("the snapshot has no list of calls")
 	}
+	if count := len(record.Fingerprints); count != 0 && count != bucketCount {
+		return fmt.Errorf("the snapshot doesn't have %d buckets of fingerprints", bucketCount)
+	}
 	var err error
 	if record.State != nil {
 		group.checker.restore(record.State)
@@ -47,14 +50,14 @@ func (group *Group) restore(line *event) error {
 		err = errors.New("other programs in this group use binary snapshots")
 	}
 	if err == nil {
-		group.calls.restore(newRequestTable(record.Calls), line.Own)
+		group.calls.restore(newRequestTable(record), line.Own)
 	}
 	return err
 }
 
 // takeSnapshot returns the answer to "snapshot-wanted". The path is empty if no file was offered.
 func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
-	record := snapshotRecord{Format: 1, Calls: group.calls.requests.rows()}
+	record := group.calls.requests.save()
 	fileState, writesFiles := group.state.(FileState)
 	digest := ""
 	if path != "" {

@@ -12,7 +12,7 @@ const (
 	snapshotKey     = "mpcomm-snapshot"
 	snapshotMagic   = `{"` + snapshotKey + `":`
 	maxMessageBytes = 1_000_000
-	// All programs of a group must remember the same number of IDs, or their states diverge.
+	// Beyond this number, the oldest IDs move to the archive, without their results.
 	maxRequestIDs = 100_000
 	// Beyond this total, the oldest results are dropped. Their IDs stay.
 	maxResultBytes = 16 << 20
@@ -25,10 +25,12 @@ var (
 
 // snapshotRecord is a snapshot with its request IDs. Without State, the state follows it in the file.
 type snapshotRecord struct {
-	Format int             `json:"mpcomm-snapshot"`
-	Calls  [][3]string     `json:"calls"`
-	State  json.RawMessage `json:"state,omitempty"`
-	Digest string          `json:"digest,omitempty"` // the program's own, of a state that follows
+	Format       int                `json:"mpcomm-snapshot"`
+	Fingerprints []string           `json:"fingerprints,omitempty"`
+	Sessions     map[string][]int64 `json:"sessions,omitempty"`
+	Calls        [][3]string        `json:"calls"`
+	State        json.RawMessage    `json:"state,omitempty"`
+	Digest       string             `json:"digest,omitempty"` // the program's own, of a state that follows
 }
 
 func isSnapshotRecord(snapshot json.RawMessage) bool {

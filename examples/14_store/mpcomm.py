@@ -28,7 +28,7 @@ A program that passes its state to `join` needs no loop, and can use `call`:
             self.total = saved
 
     group = await mpcomm.join(*options, state=Counter())
-    total = await group.call("5", id="order-17")
+    total = await group.call("5", id=group.new_id())
 
 After `await group.read()`, its state has every call that had been answered at any member.
 
@@ -36,6 +36,7 @@ It needs Python 3.9 or newer, and mpcomm, whose docs/reference/member-channel.md
 """
 
 from __future__ import annotations
+from bisect import bisect_right
 from collections import OrderedDict
 from collections import deque
 from collections.abc import AsyncIterator
@@ -44,7 +45,7 @@ from contextlib import contextmanager
 from contextlib import suppress
 from hashlib import sha256
 from itertools import chain
-from itertools import takewhile
+from itertools import count
 from traceback import format_exception_only
 from typing import Any
 from typing import Any, BinaryIO
@@ -85,9 +86,8 @@ class CallError(Exception):
 
     - "refused": `apply` raised `CallError(message)`.
     - "id-reused": the ID belongs to a different request, so this one wasn't applied.
-    - "result-unknown": the request was applied, but this program doesn't have the result.
-    - "outcome-unknown": the call waited until the group may have forgotten its ID. This attempt wasn't
-      applied, but a retry at another member may have been."""
+    - "result-unknown": the request, or one with its ID, was applied, but this program doesn't have the
+      result."""
 
     def __init__(self, message: str, code: str = "refused") -> None:
         super().__init__(message)
@@ -172,10 +172,10 @@ def check_record(snapshot: dict[str, Any]) -> dict[str, Any]:
     return snapshot
 
 
-def encode_record(calls: list[tuple[str, str, str]], **fields: str) -> str:
+def encode_record(requests: dict[str, Any], **fields: str) -> str:
     """Returns a snapshot record. The values of `fields` are JSON already."""
-    rest = "".join(f',"{name}":{value}' for name, value in fields.items())
-    return f'{{"{_SNAPSHOT_KEY}":1,"calls":{to_json(calls)}{rest}}}'
+    encoded = {_SNAPSHOT_KEY: "1", **{name: to_json(value) for name, value in requests.items()}, **fields}
+    return "{" + ",".join(f'"{name}":{value}' for name, value in encoded.items()) + "}"
 
 
 def read_record_line(file: BinaryIO) -> bytes:
@@ -458,10 +458,84 @@ class SnapshotChecker:
             warn(message)
 
 
+# The request IDs that have left the table. See "The archive" in docs/reference/member-channel.md.
+
+
+_SESSION_ID = re.compile("(mpcomm:.+):([1-9][0-9]{0,14})")
+
+_BUCKET_COUNT = 2**16
+_FINGERPRINT_CHARS = 12
+
+# Without --data, a snapshot is a line of at most 256 MiB. These fingerprints take 183 MiB of it.
+_INLINE_FINGERPRINTS_MAX = 16_000_000
+_WARNING_FINGERPRINTS = 10_000_000
+
+
+class IdArchive:
+    """Both parts are kept as a snapshot has them, so that saving and restoring take no time for each ID."""
+
+    def __init__(self, saved: dict[str, Any]) -> None:
+        self._buckets: list[str] = saved.get("fingerprints", [])  # of concatenated fingerprints
+        if len(self._buckets) not in (0, _BUCKET_COUNT):
+            raise ValueError(f"the snapshot doesn't have {_BUCKET_COUNT} buckets of fingerprints")
+        self._fingerprint_count = sum(map(len, self._buckets)) // _FINGERPRINT_CHARS
+        # The ascending bounds of half-open ranges: [1, 5, 6, 8] has 1 to 4, 6 and 7.
+        self._sessions: dict[str, list[int]] = saved.get("sessions", {})
+
+    def __contains__(self, id: str) -> bool:
+        if match := _SESSION_ID.fullmatch(id):
+            return bisect_right(self._sessions.get(match[1], ()), int(match[2])) % 2 == 1
+        if self._fingerprint_count == 0:
+            return False
+        bucket, text = _fingerprint(id)
+        return text in self._buckets[bucket]
+
+    def add(self, id: str) -> None:
+        if match := _SESSION_ID.fullmatch(id):
+            return self._add_number(match[1], int(match[2]))
+        if not self._buckets:
+            self._buckets = [""] * _BUCKET_COUNT
+        bucket, text = _fingerprint(id)
+        self._buckets[bucket] += text
+        self._fingerprint_count += 1
+        if self._fingerprint_count % _WARNING_FINGERPRINTS == 0:
+            warn(
+                f"the group remembers {self._fingerprint_count} old request IDs, and each one makes its "
+                "snapshots larger. IDs from new_id() take no room"
+            )
+
+    def fits_inline(self, id: str) -> bool:
+        """Whether a snapshot without --data has room for this ID."""
+        return self._fingerprint_count < _INLINE_FINGERPRINTS_MAX or _SESSION_ID.fullmatch(id) is not None
+
+    def save(self) -> dict[str, Any]:
+        fields = {"fingerprints": self._buckets, "sessions": self._sessions}
+        return {name: value for name, value in fields.items() if value}
+
+    def _add_number(self, session: str, number: int) -> None:
+        bounds = self._sessions.setdefault(session, [])
+        i = bisect_right(bounds, number)
+        if i % 2 == 1:
+            return  # An older client has applied it again.
+        if i < len(bounds) and bounds[i] == number + 1:
+            del bounds[i]
+        else:
+            bounds.insert(i, number + 1)
+        if i > 0 and bounds[i - 1] == number:
+            del bounds[i - 1]
+        else:
+            bounds.insert(i, number)
+
+
+def _fingerprint(id: str) -> tuple[int, str]:
+    hash = sha256(id.encode()).digest()
+    return hash[0] << 8 | hash[1], binascii.b2a_base64(hash[2:11], newline=False).decode()
+
+
 # Calls, and the table of request IDs that makes their retries take effect once.
 
 
-# How many request IDs are remembered. All programs of a group must agree on this, or their states diverge.
+# Beyond this number, the oldest IDs move to the archive, without their results.
 REQUEST_IDS_MAX = 100_000
 
 # Beyond this total, the oldest results are dropped. Their IDs stay.
@@ -471,11 +545,10 @@ RESULT_BYTES_MAX = 16 * 2**20
 class Call:
     """A request that waits for its result."""
 
-    def __init__(self, request: str, id: str | None, ids_added: int) -> None:
+    def __init__(self, request: str, id: str | None) -> None:
         self.message = wrap(request, id)
         self.request = request
         self.id = id or ""
-        self.ids_added = ids_added  # to the table, when the call was made
         self.future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
 
     def settle(self, outcome: dict[str, Any]) -> None:
@@ -487,100 +560,49 @@ class Call:
             error = CallError(outcome["error"])
         elif "id-reused" in outcome:
             error = CallError("this ID was used for a different request", "id-reused")
-        elif "expired" in outcome:
-            error = CallError(
-                "the call waited too long: only a retry may have been applied", "outcome-unknown"
-            )
         else:
             error = CallError("the request was applied, but its result is unknown", "result-unknown")
         self.future.set_exception(error)
 
 
 class RequestTable:
-    """The latest request IDs, oldest first. It is part of the replicated state."""
+    """The IDs of all applied requests, and the latest outcomes. It is part of the replicated state."""
 
-    def __init__(self, rows: Any = ()) -> None:
+    def __init__(self, saved: dict[str, Any]) -> None:
+        self.archive = IdArchive(saved)
         self._digests: OrderedDict[str, str] = OrderedDict()
         self._outcomes: OrderedDict[str, str] = OrderedDict()  # as JSON
         self._outcome_bytes = 0
-        self.added = 0  # how many IDs this process has seen added, also through snapshots
-        for id, digest, outcome in rows:
+        for id, digest, outcome in saved["calls"]:
             self.add(id, digest, outcome)
 
     def __contains__(self, id: str) -> bool:
-        return id in self._digests
+        return id in self._digests or id in self.archive
 
     def add(self, id: str, digest: str, outcome: str) -> None:
         self._digests[id] = digest
-        self.added += 1
         if len(self._digests) > REQUEST_IDS_MAX:
-            self._outcome_bytes -= len(self._outcomes.pop(self._digests.popitem(last=False)[0], ""))
+            oldest, _ = self._digests.popitem(last=False)
+            self._outcome_bytes -= len(self._outcomes.pop(oldest, ""))
+            self.archive.add(oldest)
         if 0 < len(outcome) <= RESULT_BYTES_MAX:
             self._outcomes[id] = outcome
             self._outcome_bytes += len(outcome)
         while self._outcome_bytes > RESULT_BYTES_MAX:
             self._outcome_bytes -= len(self._outcomes.popitem(last=False)[1])
 
-    def outcome(self, call: Call, default: dict[str, Any]) -> dict[str, Any]:
+    def outcome(self, call: Call) -> dict[str, Any]:
         if call.id not in self._digests:
-            return default
+            return {}
         if self._digests[call.id] != request_digest(call.request.encode()):
             return {"id-reused": True}
         outcome: dict[str, Any] = json.loads(self._outcomes.get(call.id, "{}"))
         return outcome
 
-    def follow(self, earlier: RequestTable) -> None:
-        """Continues the count of the table that this one, from a snapshot, replaces."""
-        self.added += earlier.added
-        newest = next(reversed(earlier._digests), "")
-        # The newest ID alone proves no overlap, since it may have been used again.
-        shared = list(takewhile(earlier.__contains__, self._digests))
-        if newest in shared:
-            self.added -= shared.index(newest) + 1
-
-    def has_all_since(self, added: int) -> bool:
-        """Whether the table is sure to have every ID that was added since its count had this value."""
-        return self.added - added < REQUEST_IDS_MAX
-
-    def rows(self) -> list[tuple[str, str, str]]:
-        return [(id, digest, self._outcomes.get(id, "")) for id, digest in self._digests.items()]
-
-
-class CallQueue:
-    """The calls that haven't been sent, oldest first."""
-
-    def __init__(self) -> None:
-        self._calls: OrderedDict[Call, None] = OrderedDict()
-        self._by_id: dict[str, set[Call]] = {}
-
-    def __bool__(self) -> bool:
-        return bool(self._calls)
-
-    def add(self, call: Call) -> None:
-        self._calls[call] = None
-        if call.id:
-            self._by_id.setdefault(call.id, set()).add(call)
-
-    def add_first(self, call: Call) -> None:
-        self.add(call)
-        self._calls.move_to_end(call, last=False)
-
-    def pop(self) -> Call:
-        call, _ = self._calls.popitem(last=False)
-        if call.id:
-            self._by_id[call.id].remove(call)
-            if not self._by_id[call.id]:
-                del self._by_id[call.id]
-        return call
-
-    def ids(self) -> list[str]:
-        return list(self._by_id)
-
-    def settle(self, id: str, requests: RequestTable) -> None:
-        """Removes the calls with this ID. They expire unless the table has it."""
-        for call in self._by_id.pop(id, ()):
-            del self._calls[call]
-            call.settle(requests.outcome(call, {"expired": True}))
+    def save(self) -> dict[str, Any]:
+        """Returns the table's fields in a snapshot."""
+        calls = [(id, digest, self._outcomes.get(id, "")) for id, digest in self._digests.items()]
+        return {**self.archive.save(), "calls": calls}
 
 
 def encode_outcome(outcome: dict[str, Any]) -> str:
@@ -641,11 +663,8 @@ class PendingReads:
 EVENTS_MAX = 10_000
 UNREADY_EVENTS_MAX = 4
 
-# Before the first `ready`, only the member can tell a call's age. So this much is sent despite a pause.
-_EARLY_CHARS_MAX = 16 * 2**20
-
 _CHANGES = {"deliver", "restore"}
-_CONTROLS = {"pause", "resume", "applied-wanted", "expired"}
+_CONTROLS = {"pause", "resume", "applied-wanted"}
 _ACTIONS = {
     "deliver": "apply a message",
     "restore": "restore a snapshot",
@@ -667,7 +686,7 @@ async def join(
     With a `state`, the group calls its methods instead of yielding `deliver`, `snapshot-wanted` and
     `restore`. It warns on stderr if a snapshot may not restore the state."""
     group = Group(state, "--from-now-on" not in options, _data_directory(options))
-    env = {**os.environ, "MPCOMM_PROGRAM_FEATURES": "applied,expired"}
+    env = {**os.environ, "MPCOMM_PROGRAM_FEATURES": "applied"}
     loop = asyncio.get_running_loop()
     try:
         await loop.subprocess_exec(lambda: group, command, "member", *options, stderr=None, env=env)
@@ -728,11 +747,11 @@ class Group(asyncio.SubprocessProtocol):
         self._taken_changes = 0  # how many of those it has taken
         self._applied_changes = 0  # and how many it has finished with
         self._reports_due: deque[int] = deque()  # `_queued_changes` at each unanswered `applied-wanted`
-        self._requests = RequestTable()
-        self._unsent_calls = CallQueue()
+        self._requests = RequestTable({"calls": []})
+        self._session = f"mpcomm:{os.urandom(12).hex()}"
+        self._id_numbers = count(1)
+        self._unsent_calls: deque[Call] = deque()
         self._sent_calls: dict[int, Call] = {}  # by `seq`
-        self._finished_seq = 0  # the messages up to here are delivered, or dealt with after their expiry
-        self._expired_seqs: set[int] = set()  # the later calls that the member will never deliver
         self._reads = PendingReads(lambda: self._write_line('{"read":true}'))
         self._can_read: bool | None = None  # An older member doesn't say.
         self._snapshot_file: str | None = None  # offered by an unanswered `snapshot-wanted`
@@ -745,7 +764,6 @@ class Group(asyncio.SubprocessProtocol):
         self._is_reading = True
         self._busy: set[str] = set()  # what can't take any more
         self._sent = 0
-        self._sent_chars = 0
         self._end: str | None = None
         self._has_left = False
         self._failure: str | None = None
@@ -764,7 +782,7 @@ class Group(asyncio.SubprocessProtocol):
         """Multicasts a request. The future has what `apply` returned here, or a CallError.
 
         Of all calls with the same `id` (1 to 255 printable ASCII characters), at any member, only the first
-        is applied, and all get its result, as a copy through JSON. This holds for the last 100,000 IDs.
+        is applied. All get its result, as a copy through JSON, while it is among the group's last 100,000.
 
         A call keeps waiting while the member is cut off. If it is cancelled, or the member ends
         (ConnectionError), the request may or may not take effect: retry it with the same `id`."""
@@ -772,18 +790,25 @@ class Group(asyncio.SubprocessProtocol):
             raise TypeError("call needs join(..., state=...)")
         if id is not None and not self._has_history:
             raise ValueError("request IDs don't work with --from-now-on, because joiners wouldn't know them")
-        call = Call(request, id, self._requests.added)
+        call = Call(request, id)
         if self._end is not None:
             call.future.set_exception(self._error())
         elif self._is_leaving:
             call.future.set_exception(ConnectionError("this member is leaving the group"))
         elif id and id in self._requests:
-            call.settle(self._requests.outcome(call, {}))  # If it were sent, the ID might be evicted first.
-        elif self._holds_calls():
-            self._unsent_calls.add(call)
+            call.settle(self._requests.outcome(call))
+        elif id and self._data is None and not self._requests.archive.fits_inline(id):
+            raise ValueError("the group's snapshots have no room for more IDs, except those from new_id()")
+        elif self._busy:
+            self._unsent_calls.append(call)
         else:
             self._sent_calls[self._send(call.message)] = call
         return call.future
+
+    def new_id(self) -> str:
+        """Returns a new request ID, which is valid at any member and after restarts. The group remembers
+        every ID for good. These take no room, and any other takes 12 bytes in memory and in snapshots."""
+        return f"{self._session}:{next(self._id_numbers)}"
 
     def read(self) -> asyncio.Future[None]:
         """A linearizable read: the future is done once the state has every message that any member had
@@ -882,13 +907,11 @@ class Group(asyncio.SubprocessProtocol):
         self.position = event.get("position")
         sender, number = event["sender"], event["seq"]
         seq = number if event.get("self") else 0
-        if seq:
-            self._mark_delivered(seq)
         call = self._sent_calls.get(seq)
         id, digest = unwrap(event)
         if id and id in self._requests:
             if call is not None:
-                self._sent_calls.pop(seq).settle(self._requests.outcome(call, {}))
+                self._sent_calls.pop(seq).settle(self._requests.outcome(call))
             return False
         if self._state is None:
             if id:
@@ -905,7 +928,6 @@ class Group(asyncio.SubprocessProtocol):
         if id:
             encoded = encode_outcome(outcome)
             self._requests.add(id, digest, encoded)
-            self._unsent_calls.settle(id, self._requests)
             outcome = json.loads(encoded) if encoded and call is not None else {}
         if self._needs_early_check:
             self._needs_early_check = False
@@ -935,9 +957,9 @@ class Group(asyncio.SubprocessProtocol):
         if self._snapshot_file is not None:
             self._write_snapshot_file(self._snapshot_file, text, digest)
             return
-        calls = self._requests.rows()
-        if calls or is_record(state):  # Otherwise programs without this client can read it.
-            text = encode_record(calls, state=text)
+        requests = self._requests.save()
+        if requests["calls"] or is_record(state):  # Otherwise programs without this client can read it.
+            text = encode_record(requests, state=text)
         self._write_line(f'{{"snapshot":{text}}}')
 
     def _write_snapshot_file(self, path: str, text: str | None, digest: str | None) -> None:
@@ -948,7 +970,7 @@ class Group(asyncio.SubprocessProtocol):
         elif digest is not None:
             fields["digest"] = to_json(digest)
         with open(path, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
-            file.writelines((encode_record(self._requests.rows(), **fields).encode(), b"\n"))
+            file.writelines((encode_record(self._requests.save(), **fields).encode(), b"\n"))
             if text is None:
                 self._state.write_snapshot(file)
         self._snapshot_file = None
@@ -962,18 +984,11 @@ class Group(asyncio.SubprocessProtocol):
         record = self._restore_file(event["file"]) if "file" in event else self._restore_inline(event)
         if "state" in record:
             event["snapshot"] = record["state"]
-        earlier, self._requests = self._requests, RequestTable(record["calls"])
-        self._requests.follow(earlier)
-        self._mark_delivered(event["own"])
+        self._requests = RequestTable(record)
         # The snapshot includes these calls, so they won't be delivered.
         for seq in [seq for seq in self._sent_calls if seq <= event["own"]]:
             call = self._sent_calls.pop(seq)
-            call.settle(self._requests.outcome(call, {}))
-        may_be_old = self.start is not None or "group" in self._busy
-        has_gap = may_be_old and not self._requests.has_all_since(earlier.added)
-        for id in self._unsent_calls.ids():
-            if has_gap or id in self._requests:
-                self._unsent_calls.settle(id, self._requests)
+            call.settle(self._requests.outcome(call))
 
     def _restore_inline(self, event: dict[str, Any]) -> dict[str, Any]:
         if "snapshot" not in event:
@@ -1012,33 +1027,6 @@ class Group(asyncio.SubprocessProtocol):
         elif kind == "applied-wanted":
             self._reports_due.append(self._queued_changes)
             self._report_applied()
-        elif kind == "expired" and event["seq"] in self._sent_calls:
-            self._expired_seqs.add(event["seq"])
-
-    def _mark_delivered(self, seq: int) -> None:
-        """Records the delivery of an own message, after which no earlier call may be sent again."""
-        if self._expired_seqs:
-            for call in self._take_expired(seq):
-                call.settle(self._requests.outcome(call, {"expired": True}))
-        self._finished_seq = max(self._finished_seq, seq)
-
-    def _resend_expired(self) -> None:
-        """Sends the expired calls again, once no message is in flight that they would follow."""
-        if self._finished_seq + len(self._expired_seqs) < self._sent:
-            return
-        for call in reversed(self._take_expired(self._sent)):
-            is_unapplied = call.id not in self._requests and self._requests.has_all_since(call.ids_added)
-            if is_unapplied and not self._is_leaving:
-                self._unsent_calls.add_first(call)
-            else:
-                call.settle(self._requests.outcome(call, {"expired": True}))
-        self._finished_seq = self._sent
-        self._send_calls()
-
-    def _take_expired(self, last_seq: int) -> list[Call]:
-        seqs = [seq for seq in range(self._finished_seq + 1, last_seq + 1) if seq in self._expired_seqs]
-        self._expired_seqs.difference_update(seqs)
-        return [self._sent_calls.pop(seq) for seq in seqs]
 
     def _report_applied(self) -> None:
         while self._reports_due and self._reports_due[0] <= self._applied_changes:
@@ -1057,16 +1045,11 @@ class Group(asyncio.SubprocessProtocol):
     def _send(self, message: str) -> int:
         self._write_line(f'{{"multicast":{to_json(message)}}}')
         self._sent += 1
-        self._sent_chars += len(message)
         return self._sent
 
-    def _holds_calls(self) -> bool:
-        is_early = self.start is None and self._sent_chars < _EARLY_CHARS_MAX
-        return "pipe" in self._busy or ("group" in self._busy and not is_early)
-
     def _send_calls(self, is_forced: bool = False) -> None:
-        while self._unsent_calls and self._end is None and (is_forced or not self._holds_calls()):
-            call = self._unsent_calls.pop()
+        while self._unsent_calls and self._end is None and (is_forced or not self._busy):
+            call = self._unsent_calls.popleft()
             if not call.future.cancelled():
                 self._sent_calls[self._send(call.message)] = call
 
@@ -1126,8 +1109,6 @@ class Group(asyncio.SubprocessProtocol):
                     self._can_read = event.get("reads")
                 if event.get("fatal"):
                     self._failure = event["reason"]
-            if self._expired_seqs:
-                self._resend_expired()
         if self._state is not None:  # The messages are applied already, so there is no backlog to limit.
             if self._events:
                 self._changed.set()
@@ -1156,9 +1137,8 @@ class Group(asyncio.SubprocessProtocol):
             if self._failure is not None:
                 self._end += f": {self._failure}"
         self.is_ready = False
-        calls = list(self._sent_calls.values())
-        while self._unsent_calls:
-            calls.append(self._unsent_calls.pop())
+        calls = [*self._sent_calls.values(), *self._unsent_calls]
+        self._unsent_calls.clear()
         for future in [call.future for call in calls] + self._reads.take_all():
             if not future.done():
                 future.set_exception(self._error())

@@ -13,8 +13,9 @@ and with `If-None-Match: *`, PUT writes only what isn't there; otherwise the ans
 nothing has changed; after 504, this replica can't know whether the request takes effect.
 
 A PUT or DELETE with an `Idempotency-Key` header is safe to retry at any replica: it takes effect once,
-and each retry gets the first answer. The last 100,000 keys are remembered. Using one of them for a
-different request gets 422.
+and each retry gets the first answer. Using the key for a different request gets 422. After 100,000 other
+keys, both get 504. The store remembers every key for good, so a caller should number its keys, as in
+`mpcomm:CALLER:1`, with a CALLER that is never used again, such as a UUID. Other keys take 12 bytes each.
 
 With `--data`, the values survive when all replicas stop. If the member fails, the store exits with its code.
 
@@ -41,7 +42,7 @@ PHRASES = {100: "Continue", 200: "OK", 204: "No Content", 400: "Bad Request", 40
            412: "Precondition Failed", 413: "Content Too Large", 422: "Unprocessable Content",
            501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout"}
 STATUS = {status: f"HTTP/1.1 {status} {phrase}\r\n" for status, phrase in PHRASES.items()}
-CALL_ERROR_STATUS = {"id-reused": 422, "result-unknown": 504, "outcome-unknown": 504}
+CALL_ERROR_STATUS = {"id-reused": 422, "result-unknown": 504}
 
 Request = tuple[str, str, str, Optional[str]]  # method, key, value, expected ETag
 
@@ -110,8 +111,8 @@ class Store:
         elif id is not None:
             try:
                 self.call([(client, request)], id)  # An ID stands for a whole message.
-            except ValueError:
-                client.answer(400, "An Idempotency-Key has 1 to 255 printable ASCII characters\n")
+            except ValueError as error:
+                client.answer(400, f"The Idempotency-Key is refused: {error}\n")
         else:
             if self.batch_bytes + size > LONGEST:
                 self.send_batch()

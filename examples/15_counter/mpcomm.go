@@ -8,8 +8,10 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	mpcommRand "crypto/rand"
 	"crypto/sha256"
 	mpcommEncoding "encoding"
+	mpcommBase64 "encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -20,6 +22,8 @@ import (
 	mpcommReflect "reflect"
 	"regexp"
 	mpcommRuntime "runtime"
+	mpcommSort "sort"
+	mpcommStrconv "strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -309,11 +313,11 @@ func (err RefusedError) Error() string { return string(err) }
 // ErrIDReused means that the ID belongs to a different request, so this one wasn't applied.
 var ErrIDReused = errors.New("this ID was used for a different request")
 
-// ErrResultUnknown means that the request was applied, but this program doesn't have the result.
+// ErrResultUnknown means that the request, or one with its ID, was applied, but this program doesn't have
+// the result.
 var ErrResultUnknown = errors.New("applied, with an unknown result")
 
-// ErrOutcomeUnknown means that a call waited until the group may have forgotten its ID. This attempt wasn't
-// applied, but a retry at another member may have been.
+// ErrOutcomeUnknown no longer occurs.
 var ErrOutcomeUnknown = errors.New("the call waited too long: only a retry may have been applied")
 
 // ErrLeft is what Do, Read, Wait and WaitReady return after this member has left in good order.
@@ -354,7 +358,6 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			group.isReady.Store(true)
 			if group.start == "" {
 				group.start = line.Start
-				group.calls.setReady()
 				close(group.started)
 			}
 		case "cut-off":
@@ -367,8 +370,6 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 			group.calls.setPaused(line.Event == "pause")
 		case "readable":
 			group.reads.answer(line.Count)
-		case "expired":
-			group.calls.expire(line.Seq)
 		case "applied-wanted":
 			group.calls.reply(mpcommEncodeLine("applied", group.Position()))
 		case "diverged":
@@ -398,7 +399,8 @@ func (group *Group) deliver(line *mpcommEvent) {
 	id := ""
 	if strings.HasPrefix(line.Text, mpcommCallPrefix) {
 		if header := mpcommCallHeader.FindStringSubmatch(line.Text); header != nil {
-			id, line.Text = header[1], line.Text[len(header[0]):]
+			// A substring would keep the whole message in memory for as long as the ID is remembered.
+			id, line.Text = strings.Clone(header[1]), line.Text[len(header[0]):]
 		}
 	}
 	if id != "" && group.calls.requests.has(id) {
@@ -464,6 +466,8 @@ type Group struct {
 	start   string        // what the first "ready" has said
 	started chan struct{} // closed at the first "ready"
 
+	session    string
+	idCount    atomic.Int64
 	position   atomic.Int64
 	hasHistory bool // whether joiners learn about earlier messages, and so about their request IDs
 	hasApplied bool
@@ -482,13 +486,18 @@ func Join(state State, options ...string) (*Group, error) {
 			group.data = value
 		}
 	}
-	var err error
+	random := make([]byte, 12)
+	_, err := mpcommRand.Read(random)
+	if err != nil {
+		return nil, err
+	}
+	group.session = fmt.Sprintf("%s%x", mpcommSessionPrefix, random)
 	if group.checker, err = mpcommNewSnapshotChecker(state, group.data != "", group.hasHistory); err != nil {
 		return nil, err
 	}
 	command := exec.Command("mpcomm", append([]string{"member"}, options...)...)
 	command.Stderr = os.Stderr // What people should know.
-	command.Env = append(os.Environ(), "MPCOMM_PROGRAM_FEATURES=applied,expired")
+	command.Env = append(os.Environ(), "MPCOMM_PROGRAM_FEATURES=applied")
 	input, err := command.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -500,7 +509,7 @@ func Join(state State, options ...string) (*Group, error) {
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	group.calls = mpcommNewOutbox(input)
+	group.calls = mpcommNewOutbox(input, group.data != "")
 	group.reads = &mpcommPendingReads{box: group.calls, waiting: map[*mpcommPendingRead]struct{}{}}
 	go group.calls.writeBatches()
 	lines := json.NewDecoder(output)
@@ -542,7 +551,7 @@ func (group *Group) Do(text string) (any, error) {
 // Call is like Do, but decodes the result into `result` as json.Unmarshal does, unless that is nil.
 //
 // Of all calls with the same id (1 to 255 printable ASCII characters), at any member, only the first is
-// applied, and all get its result. This holds for the group's last 100,000 IDs. An empty id means none.
+// applied. All get its result while it is among the group's last 100,000. An empty id means none.
 //
 // A call keeps waiting while the member is cut off. If the context is done, or the member ends, the request
 // may or may not take effect: retry it with the same id.
@@ -565,6 +574,12 @@ func (group *Group) Call(ctx context.Context, id, request string, result any) er
 		return fmt.Errorf("%w: %v", ErrResultUnknown, err)
 	}
 	return json.Unmarshal(encoded, result)
+}
+
+// NewID returns a new request ID, which is valid at any member and after restarts. The group remembers
+// every ID for good. These take no room, and any other takes 12 bytes in memory and in snapshots.
+func (group *Group) NewID() string {
+	return fmt.Sprintf("%s:%d", group.session, group.idCount.Add(1))
 }
 
 // Read is a linearizable read: it calls inspect once the state has every message that any member had
@@ -673,6 +688,111 @@ func (group *Group) Leave() error {
 func (group *Group) Wait() error {
 	<-group.over
 	return group.err
+}
+
+const (
+	mpcommSessionPrefix    = "mpcomm:"
+	mpcommMaxNumberDigits  = 15
+	mpcommBucketCount      = 1 << 16
+	mpcommFingerprintBytes = 12
+	// Without --data, a snapshot is a line of at most 256 MiB. These fingerprints take 183 MiB of it.
+	mpcommMaxInlineFingerprints = 16_000_000
+	mpcommWarningFingerprints   = 10_000_000
+)
+
+// idArchive has the request IDs that have left the table. See "The archive" in
+// docs/reference/member-channel.md. Both parts are kept as a snapshot has them, so that saving and
+// restoring take no time for each ID.
+type mpcommIdArchive struct {
+	buckets          []string // none, or bucketCount strings of concatenated fingerprints
+	fingerprintCount int
+	sessions         map[string][]int64 // the ascending bounds of half-open ranges: 1, 5, 6, 8 is 1 to 4, 6, 7
+}
+
+func mpcommNewIDArchive(buckets []string, sessions map[string][]int64) mpcommIdArchive {
+	if sessions == nil {
+		sessions = map[string][]int64{}
+	}
+	archive := mpcommIdArchive{buckets: buckets, sessions: sessions}
+	for _, bucket := range buckets {
+		archive.fingerprintCount += len(bucket) / mpcommFingerprintBytes
+	}
+	return archive
+}
+
+func (archive *mpcommIdArchive) has(id string) bool {
+	if session, number := mpcommSplitSessionID(id); session != "" {
+		return mpcommCountUpTo(archive.sessions[session], number)%2 == 1
+	}
+	if archive.fingerprintCount == 0 {
+		return false
+	}
+	bucket, text := mpcommFingerprintOf(id)
+	return strings.Contains(archive.buckets[bucket], text)
+}
+
+func (archive *mpcommIdArchive) add(id string) {
+	if session, number := mpcommSplitSessionID(id); session != "" {
+		archive.sessions[session] = mpcommAddToRanges(archive.sessions[session], number)
+		return
+	}
+	if len(archive.buckets) == 0 {
+		archive.buckets = make([]string, mpcommBucketCount)
+	}
+	bucket, text := mpcommFingerprintOf(id)
+	archive.buckets[bucket] += text
+	archive.fingerprintCount++
+	if archive.fingerprintCount%mpcommWarningFingerprints == 0 {
+		mpcommWarnf("the group remembers %d old request IDs, and each one makes its snapshots larger. "+
+			"IDs from NewID take no room", archive.fingerprintCount)
+	}
+}
+
+// fitsInline says whether a snapshot without --data has room for this ID.
+func (archive *mpcommIdArchive) fitsInline(id string) bool {
+	session, _ := mpcommSplitSessionID(id)
+	return archive.fingerprintCount < mpcommMaxInlineFingerprints || session != ""
+}
+
+// splitSessionID returns an empty session for an ID of any other form.
+func mpcommSplitSessionID(id string) (session string, number int64) {
+	colon := strings.LastIndexByte(id, ':')
+	if !strings.HasPrefix(id, mpcommSessionPrefix) || colon <= len(mpcommSessionPrefix) {
+		return "", 0
+	}
+	digits := id[colon+1:]
+	parsed, err := mpcommStrconv.ParseUint(digits, 10, 64)
+	if err != nil || digits[0] == '0' || len(digits) > mpcommMaxNumberDigits {
+		return "", 0
+	}
+	return id[:colon], int64(parsed)
+}
+
+func mpcommCountUpTo(bounds []int64, number int64) int {
+	return mpcommSort.Search(len(bounds), func(i int) bool { return bounds[i] > number })
+}
+
+func mpcommAddToRanges(bounds []int64, number int64) []int64 {
+	i := mpcommCountUpTo(bounds, number)
+	extendsPrevious := i > 0 && bounds[i-1] == number
+	extendsNext := i < len(bounds) && bounds[i] == number+1
+	switch {
+	case i%2 == 1: // An older client has applied it again.
+	case extendsPrevious && extendsNext:
+		bounds = append(bounds[:i-1], bounds[i+1:]...)
+	case extendsPrevious:
+		bounds[i-1]++
+	case extendsNext:
+		bounds[i]--
+	default:
+		bounds = append(bounds[:i], append([]int64{number, number + 1}, bounds[i:]...)...)
+	}
+	return bounds
+}
+
+func mpcommFingerprintOf(id string) (bucket int, text string) {
+	sum := sha256.Sum256([]byte(id))
+	return int(sum[0])<<8 | int(sum[1]), mpcommBase64.StdEncoding.EncodeToString(sum[2:11])
 }
 
 // stateOrigin says when a snapshot was taken.
@@ -862,43 +982,37 @@ func (finder *mpcommLossFinder) warnOfFields(t mpcommReflect.Type, names []strin
 // A call can't be withdrawn once it is in a write, so writes are about as small as a pipe's buffer.
 const mpcommMaxBatchBytes = 64 << 10
 
-// Before the first "ready", only the member can tell a call's age. So this much is sent despite a pause.
-const mpcommMaxEarlyBytes = 16 << 20
-
 // pendingCall is a message whose sender waits for the result.
 type mpcommPendingCall struct {
 	id, digest string
-	idsAdded   int    // to the table, when the call was made
-	line       []byte // nil once it is settled
+	line       []byte
 	cancelled  <-chan struct{}
 	result     chan any // an error if there is no result; with an ID, a json.RawMessage otherwise
 }
 
 // outbox has the calls without a result, and the lines that wait for the member.
 type mpcommOutbox struct {
-	input   io.WriteCloser
-	mutex   sync.Mutex
-	changed sync.Cond
+	input     io.WriteCloser
+	isDurable bool
+	mutex     sync.Mutex
+	changed   sync.Cond
 	// Only the goroutine that reads events changes requests, so it may read them without the mutex.
-	requests   *mpcommRequestTable
-	replies    []byte               // answers to events and requests for reads, which overtake calls
-	unsent     []*mpcommPendingCall // oldest first
-	unsentByID map[string][]*mpcommPendingCall
-	sent       map[int]*mpcommPendingCall // by seq
-	lastSeq    int
-	sentBytes  int
-	isWriting  bool // One write at a time keeps the lines in the order of their numbers.
-	isPaused   bool
-	wasReady   bool
-	isClosed   bool
+	requests  *mpcommRequestTable
+	replies   []byte                     // answers to events and requests for reads, which overtake calls
+	unsent    []*mpcommPendingCall       // oldest first
+	sent      map[int]*mpcommPendingCall // by seq
+	lastSeq   int
+	isWriting bool // One write at a time keeps the lines in the order of their numbers.
+	isPaused  bool
+	isClosed  bool
 }
 
-func mpcommNewOutbox(input io.WriteCloser) *mpcommOutbox {
+func mpcommNewOutbox(input io.WriteCloser, isDurable bool) *mpcommOutbox {
 	box := &mpcommOutbox{
-		input:      input,
-		requests:   mpcommNewRequestTable(nil),
-		unsentByID: map[string][]*mpcommPendingCall{},
-		sent:       map[int]*mpcommPendingCall{},
+		input:     input,
+		isDurable: isDurable,
+		requests:  mpcommNewRequestTable(mpcommSnapshotRecord{}),
+		sent:      map[int]*mpcommPendingCall{},
 	}
 	box.changed.L = &box.mutex
 	return box
@@ -920,15 +1034,18 @@ func (box *mpcommOutbox) add(call *mpcommPendingCall) {
 	if box.isClosed {
 		return // The call fails when the member has ended.
 	}
-	if box.requests.has(call.id) {
-		box.settle(call, nil) // If it were sent, the ID might be evicted first.
+	if call.id != "" && box.requests.has(call.id) {
+		call.result <- box.requests.result(call.id, call.digest)
+		return
+	}
+	if call.id != "" && !box.isDurable && !box.requests.archive.fitsInline(call.id) {
+		call.result <- errors.New("the group's snapshots have no room for more IDs, except those from NewID")
 		return
 	}
 	for len(box.unsent) > 0 && !box.unsent[0].isWanted() {
 		box.pop() // Calls that time out must not pile up during a long pause.
 	}
-	call.idsAdded = box.requests.added
-	box.push(call)
+	box.unsent = append(box.unsent, call)
 	// A lone caller that can't be cancelled may as well block in the write, which saves waking the writer.
 	if call.cancelled == nil && len(box.sent) == 0 && box.canWrite() {
 		box.writeBatch()
@@ -944,14 +1061,6 @@ func (box *mpcommOutbox) reply(line []byte) {
 
 func (box *mpcommOutbox) setPaused(isPaused bool) {
 	box.update(func() { box.isPaused = isPaused })
-}
-
-func (box *mpcommOutbox) setReady() {
-	box.update(func() { box.wasReady = true })
-}
-
-func (box *mpcommOutbox) holdsCalls() bool {
-	return box.isPaused && (box.wasReady || box.sentBytes >= mpcommMaxEarlyBytes)
 }
 
 // close makes the writer finish what is queued, and then close the member's input.
@@ -977,17 +1086,16 @@ func (box *mpcommOutbox) writeBatches() {
 }
 
 func (box *mpcommOutbox) canWrite() bool {
-	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.holdsCalls())
+	return !box.isWriting && (box.replies != nil || len(box.unsent) > 0 && !box.isPaused)
 }
 
 // writeBatch needs the mutex, and releases it during the write.
 func (box *mpcommOutbox) writeBatch() {
 	batch := box.replies
 	box.replies = nil
-	for len(box.unsent) > 0 && !box.holdsCalls() && len(batch) < mpcommMaxBatchBytes {
+	for len(box.unsent) > 0 && !box.isPaused && len(batch) < mpcommMaxBatchBytes {
 		if call := box.pop(); call.isWanted() {
 			box.lastSeq++
-			box.sentBytes += len(call.line)
 			box.sent[box.lastSeq] = call
 			batch = append(batch, call.line...)
 		}
@@ -999,22 +1107,10 @@ func (box *mpcommOutbox) writeBatch() {
 	box.isWriting = false
 }
 
-func (box *mpcommOutbox) push(call *mpcommPendingCall) {
-	box.unsent = append(box.unsent, call)
-	if call.id != "" {
-		box.unsentByID[call.id] = append(box.unsentByID[call.id], call)
-	}
-}
-
 func (box *mpcommOutbox) pop() *mpcommPendingCall {
 	call := box.unsent[0]
 	box.unsent[0] = nil
 	box.unsent = box.unsent[1:]
-	if same := box.unsentByID[call.id]; len(same) == 1 && same[0] == call {
-		delete(box.unsentByID, call.id)
-	} else if len(same) > 1 && same[0] == call {
-		box.unsentByID[call.id] = same[1:]
-	}
 	return call
 }
 
@@ -1023,7 +1119,7 @@ func (call *mpcommPendingCall) isWanted() bool {
 	case <-call.cancelled:
 		return false
 	default:
-		return call.line != nil
+		return true
 	}
 }
 
@@ -1037,68 +1133,23 @@ func (box *mpcommOutbox) answer(seq int, result any) {
 	}
 }
 
-// expire sends a call again if the table proves that no retry was applied, and otherwise settles it.
-// Other calls may overtake it: its caller is still blocked, so they are concurrent with it.
-func (box *mpcommOutbox) expire(seq int) {
-	box.mutex.Lock()
-	defer box.mutex.Unlock()
-	call := box.sent[seq]
-	if call == nil {
-		return
-	}
-	delete(box.sent, seq)
-	isUnapplied := !box.requests.has(call.id) && box.requests.hasAllSince(call.idsAdded)
-	if isUnapplied && !box.isClosed {
-		box.push(call)
-		box.changed.Signal()
-	} else {
-		box.settle(call, ErrOutcomeUnknown)
-	}
-}
-
 // record adds an applied request to the table.
 func (box *mpcommOutbox) record(id, digest, outcome string) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
 	box.requests.add(id, digest, outcome)
-	box.settleUnsent(id)
 }
 
 // restore takes over the table of a snapshot that includes this program's first `own` messages.
 func (box *mpcommOutbox) restore(requests *mpcommRequestTable, own int) {
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	requests.follow(box.requests)
-	mayBeOld := box.wasReady || box.isPaused
-	hasGap := mayBeOld && !requests.hasAllSince(box.requests.added)
 	box.requests = requests
 	for seq, call := range box.sent {
 		if seq <= own {
 			delete(box.sent, seq)
-			box.settle(call, ErrResultUnknown)
+			call.result <- requests.result(call.id, call.digest)
 		}
-	}
-	for id := range box.unsentByID {
-		if hasGap || requests.has(id) {
-			box.settleUnsent(id)
-		}
-	}
-}
-
-func (box *mpcommOutbox) settleUnsent(id string) {
-	for _, call := range box.unsentByID[id] {
-		box.settle(call, ErrOutcomeUnknown)
-	}
-	delete(box.unsentByID, id)
-}
-
-// settle gives a call its result from the table, or else the error.
-func (box *mpcommOutbox) settle(call *mpcommPendingCall, otherwise error) {
-	call.line = nil
-	if box.requests.has(call.id) {
-		call.result <- box.requests.result(call.id, call.digest)
-	} else {
-		call.result <- otherwise
 	}
 }
 
@@ -1179,36 +1230,37 @@ func (reads *mpcommPendingReads) answer(count int) {
 	}
 }
 
-// requestTable has the latest request IDs. It is part of the replicated state.
+// requestTable has the IDs of all applied requests, and the latest outcomes. It is part of the replicated state.
 type mpcommRequestTable struct {
 	ids          []string // oldest first
 	digests      map[string]string
 	outcomes     map[string]string // as JSON
 	outcomeBytes int
 	dropped      int // the outcomes of ids[:dropped] have been dropped
-	added        int // how many IDs this process has seen added, also through snapshots
+	archive      mpcommIdArchive
 }
 
-func mpcommNewRequestTable(rows [][3]string) *mpcommRequestTable {
+func mpcommNewRequestTable(record mpcommSnapshotRecord) *mpcommRequestTable {
 	table := &mpcommRequestTable{digests: map[string]string{}, outcomes: map[string]string{}}
-	for _, row := range rows {
+	table.archive = mpcommNewIDArchive(record.Fingerprints, record.Sessions)
+	for _, row := range record.Calls {
 		table.add(row[0], row[1], row[2])
 	}
 	return table
 }
 
 func (table *mpcommRequestTable) has(id string) bool {
-	return table.digests[id] != ""
+	return table.digests[id] != "" || table.archive.has(id)
 }
 
 func (table *mpcommRequestTable) add(id, digest, outcome string) {
 	table.ids = append(table.ids, id)
 	table.digests[id] = digest
-	table.added++
 	if len(table.ids) > mpcommMaxRequestIDs {
 		if table.dropped == 0 {
 			table.dropOldestOutcome()
 		}
+		table.archive.add(table.ids[0])
 		delete(table.digests, table.ids[0])
 		table.ids = table.ids[1:]
 		table.dropped--
@@ -1231,35 +1283,24 @@ func (table *mpcommRequestTable) dropOldestOutcome() {
 
 // result returns the result of an earlier request, or an error.
 func (table *mpcommRequestTable) result(id, digest string) any {
-	if table.has(id) && table.digests[id] != digest {
+	if first := table.digests[id]; first != "" && first != digest {
 		return ErrIDReused
 	}
 	return mpcommDecodeOutcome(table.outcomes[id])
 }
 
-// follow continues the count of the table that this one, from a snapshot, replaces.
-func (table *mpcommRequestTable) follow(earlier *mpcommRequestTable) {
-	table.added += earlier.added
-	// The newest ID alone proves no overlap, since it may have been used again.
-	for i := 0; i < len(table.ids) && earlier.has(table.ids[i]); i++ {
-		if table.ids[i] == earlier.ids[len(earlier.ids)-1] {
-			table.added -= i + 1
-			return
-		}
-	}
-}
-
-// hasAllSince says whether the table is sure to have every ID that was added since its count had this value.
-func (table *mpcommRequestTable) hasAllSince(added int) bool {
-	return table.added-added < mpcommMaxRequestIDs
-}
-
-func (table *mpcommRequestTable) rows() [][3]string {
+// save returns a record without a state, which is valid until the next add.
+func (table *mpcommRequestTable) save() mpcommSnapshotRecord {
 	rows := make([][3]string, len(table.ids))
 	for i, id := range table.ids {
 		rows[i] = [3]string{id, table.digests[id], table.outcomes[id]}
 	}
-	return rows
+	return mpcommSnapshotRecord{
+		Format:       1,
+		Fingerprints: table.archive.buckets,
+		Sessions:     table.archive.sessions,
+		Calls:        rows,
+	}
 }
 
 func mpcommDigestOf(request string) string {
@@ -1324,6 +1365,9 @@ func (group *Group) restore(line *mpcommEvent) error {
 	if record.Calls == nil {
 		return errors.New("the snapshot has no list of calls")
 	}
+	if count := len(record.Fingerprints); count != 0 && count != mpcommBucketCount {
+		return fmt.Errorf("the snapshot doesn't have %d buckets of fingerprints", mpcommBucketCount)
+	}
 	var err error
 	if record.State != nil {
 		group.checker.restore(record.State)
@@ -1333,14 +1377,14 @@ func (group *Group) restore(line *mpcommEvent) error {
 		err = errors.New("other programs in this group use binary snapshots")
 	}
 	if err == nil {
-		group.calls.restore(mpcommNewRequestTable(record.Calls), line.Own)
+		group.calls.restore(mpcommNewRequestTable(record), line.Own)
 	}
 	return err
 }
 
 // takeSnapshot returns the answer to "snapshot-wanted". The path is empty if no file was offered.
 func (group *Group) takeSnapshot(path string) (answer []byte, err error) {
-	record := mpcommSnapshotRecord{Format: 1, Calls: group.calls.requests.rows()}
+	record := group.calls.requests.save()
 	fileState, writesFiles := group.state.(FileState)
 	digest := ""
 	if path != "" {
@@ -1586,7 +1630,7 @@ const (
 	mpcommSnapshotKey     = "mpcomm-snapshot"
 	mpcommSnapshotMagic   = `{"` + mpcommSnapshotKey + `":`
 	mpcommMaxMessageBytes = 1_000_000
-	// All programs of a group must remember the same number of IDs, or their states diverge.
+	// Beyond this number, the oldest IDs move to the archive, without their results.
 	mpcommMaxRequestIDs = 100_000
 	// Beyond this total, the oldest results are dropped. Their IDs stay.
 	mpcommMaxResultBytes = 16 << 20
@@ -1599,10 +1643,12 @@ var (
 
 // snapshotRecord is a snapshot with its request IDs. Without State, the state follows it in the file.
 type mpcommSnapshotRecord struct {
-	Format int             `json:"mpcomm-snapshot"`
-	Calls  [][3]string     `json:"calls"`
-	State  json.RawMessage `json:"state,omitempty"`
-	Digest string          `json:"digest,omitempty"` // the program's own, of a state that follows
+	Format       int                `json:"mpcomm-snapshot"`
+	Fingerprints []string           `json:"fingerprints,omitempty"`
+	Sessions     map[string][]int64 `json:"sessions,omitempty"`
+	Calls        [][3]string        `json:"calls"`
+	State        json.RawMessage    `json:"state,omitempty"`
+	Digest       string             `json:"digest,omitempty"` // the program's own, of a state that follows
 }
 
 func mpcommIsSnapshotRecord(snapshot json.RawMessage) bool {

@@ -35,8 +35,8 @@ export interface Message {
 export interface CallOptions {
   /**
    * A request ID of 1 to 255 printable ASCII characters. Of all calls with the same ID, at any
-   * member, only the first is applied, and all get its result, as a copy through JSON. This holds
-   * for the group's last 100,000 IDs.
+   * member, only the first is applied. All get its result, as a copy through JSON, while it is among
+   * the group's last 100,000. See {@linkcode Group.newId}.
    */
   readonly id?: string;
   /** Stops waiting for the result. The request may still take effect. */
@@ -54,9 +54,9 @@ export interface ReadOptions {
  *
  * - `refused`: `apply` threw a {@linkcode CallError}.
  * - `id-reused`: the ID belongs to a different request, so this one wasn't applied.
- * - `result-unknown`: the request was applied, but this program doesn't have the result.
- * - `outcome-unknown`: the call waited so long that the group may have forgotten its ID. This attempt
- *   wasn't applied, but one at another member may have been.
+ * - `result-unknown`: the request, or one with its ID, was applied, but this program doesn't have
+ *   the result.
+ * - `outcome-unknown`: no longer occurs.
  */
 export type CallErrorCode = "refused" | "id-reused" | "result-unknown" | "outcome-unknown";
 
@@ -136,6 +136,11 @@ export interface Group<Result = unknown> extends AsyncIterable<GroupEvent>, Asyn
    * the same `id`.
    */
   call(request: string | Uint8Array, options?: CallOptions): Promise<Result>;
+  /**
+   * Returns a new request ID, which is valid at any member and after restarts. The group remembers
+   * every ID for good. These take no room, and any other takes 12 bytes in memory and in snapshots.
+   */
+  newId(): string;
   /**
    * A linearizable read: resolves once this program has applied every message that any member had
    * delivered before this call. It writes nothing to the log or the disk.

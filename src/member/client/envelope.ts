@@ -10,8 +10,10 @@ import type { Message } from "./api.ts";
 const MAX_MESSAGE_BYTES = 1_000_000;
 
 const CALL_PREFIX = "\0mpcomm-call:";
-const CALL_HEADER = new RegExp(`^${CALL_PREFIX}([ -~]{0,255})\0`);
+const CALL_HEADER = new RegExp(`^${CALL_PREFIX}[ -~]{0,255}\0`);
 export const REQUEST_ID = /^[ -~]{1,255}$/;
+
+const decoder = new TextDecoder();
 
 /** A request ID, and the digest of the request that it was used for. */
 export interface RequestKey {
@@ -49,7 +51,9 @@ export function openEnvelope(
   if (header === null) return { message, key: null };
   const text = message.text.slice(header[0].length);
   const bytes = message.bytes.slice(header[0].length);
-  const key = header[1] ? { id: header[1], digest: digestOf(bytes) } : null;
+  // A substring would keep the whole message in memory for as long as the ID is remembered.
+  const id = decoder.decode(message.bytes.subarray(CALL_PREFIX.length, header[0].length - 1));
+  const key = id === "" ? null : { id, digest: digestOf(bytes) };
   return { message: { ...message, text, bytes }, key };
 }
 

@@ -35,7 +35,7 @@
  *     snapshot: () => total,
  *     restore: (saved) => total = saved,
  *   });
- *   return await group.call("5", { id: "order-17" });
+ *   return await group.call("5", { id: group.newId() });
  * }
  * ```
  *

@@ -33,7 +33,6 @@ type OtherLine =
   | { readonly event: "listening"; readonly name: string; readonly reads?: boolean }
   | { readonly event: "readable"; readonly count: number }
   | { readonly event: "pause" | "resume" | "ready" | "cut-off" | "left" | "applied-wanted" }
-  | { readonly event: "expired"; readonly seq: number }
   | { readonly event: "warning" | "error"; readonly reason: string };
 
 export function toMessage(

@@ -50,7 +50,7 @@ export function spawnMember(
   const [command, ...denoArgs] = resolveCommand(executable);
   return spawn(command, [...denoArgs, "member", "--quiet", ...args], {
     // Older executables ignore a variable, but would reject an option.
-    env: { ...memberEnvironment(), MPCOMM_PROGRAM_FEATURES: "applied,expired" },
+    env: { ...memberEnvironment(), MPCOMM_PROGRAM_FEATURES: "applied" },
   });
 }
 

@@ -51,7 +51,7 @@ export interface MemberOptions {
    * if the group isn't known to have run before). If the group must be started and this member may
    * not start it, the member fails before anything is delivered.
    *
-   * @default {"always"}
+   * @default {"first"}
    */
   readonly bootstrap?: "always" | "first" | "never";
   /** Declares an unreachable earlier process of this name dead, instead of waiting for it. If that

@@ -17,6 +17,7 @@ import {
   REQUEST_ID,
   type RequestKey,
 } from "./envelope.ts";
+import { startSession } from "./id_archive.ts";
 import { type Line, type RestoreLine, toEvent, toMessage } from "./lines.ts";
 import { MemberProcess } from "./member_process.ts";
 import { Outbox } from "./outbox.ts";
@@ -51,6 +52,7 @@ const LEFT_GROUP_MESSAGE = "This member has left the group";
 export class Replica<Result> implements Group<Result> {
   name = "";
   position: number | undefined = undefined;
+  readonly newId: () => string = startSession();
   readonly #member: MemberProcess;
   readonly #outbox: Outbox;
   readonly #reads: PendingReads;
@@ -74,8 +76,7 @@ export class Replica<Result> implements Group<Result> {
   readonly #barriers: { readonly count: number; readonly action: () => void }[] = [];
   /** A snapshot is checked after the first message, since the member may not ask for a long time. */
   #earlyCheck: "waiting" | "due" | "done" = "waiting";
-  #isInApply = false;
-  #requests = new RequestTable([]);
+  #requests = new RequestTable({ calls: [] });
   /** With `apply`: resolves when all lines are processed and all calls are settled. */
   #applying: Promise<void> | null = null;
   #hasAppliedAll = false;
@@ -86,7 +87,6 @@ export class Replica<Result> implements Group<Result> {
   #isLeaving = false;
   #hasLeft = false;
   #isReady = false;
-  #hasBeenReady = false;
   #hasExited = false;
   #isAborted = false;
   #failure: Error | null = null;
@@ -122,7 +122,7 @@ export class Replica<Result> implements Group<Result> {
   async multicast(message: string | Uint8Array): Promise<number> {
     const line = encodeMulticast(message, "");
     if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
-    return await this.#outbox.multicast(line, this.#isInApply);
+    return await this.#outbox.multicast(line);
   }
 
   async call(request: string | Uint8Array, { id, signal }: CallOptions = {}): Promise<Result> {
@@ -137,11 +137,16 @@ export class Replica<Result> implements Group<Result> {
     const key = id === undefined ? null : { id, digest: digestOf(request) };
     if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
     signal?.throwIfAborted();
-    // A known ID isn't sent again, because it could leave the table on the way.
-    const outcome = key !== null && this.#requests.has(key.id)
-      ? this.#requests.outcome(key)
-      : await this.#outbox.call(line, { key, addedCount: this.#requests.addedCount, signal });
-    return resultOf(outcome) as Result;
+    if (key !== null && this.#requests.has(key.id)) {
+      return resultOf(this.#requests.outcome(key)) as Result;
+    }
+    const isInline = this.#program.data === undefined;
+    if (key !== null && isInline && !this.#requests.archive.fitsInline(key.id)) {
+      throw new RangeError(
+        "The group's snapshots have no room for more IDs, except those from newId()",
+      );
+    }
+    return resultOf(await this.#outbox.call(line, key, signal)) as Result;
   }
 
   async read({ signal }: ReadOptions = {}): Promise<void> {
@@ -157,11 +162,6 @@ export class Replica<Result> implements Group<Result> {
   async leave(): Promise<void> {
     const wasReported = this.#isFailureReported;
     this.#isLeaving = true;
-    if (this.#outbox.hasUnsentIds) {
-      // The events that aren't applied yet may settle those calls.
-      const applied = new Promise<void>((resolve) => this.#whenApplied(resolve));
-      await Promise.race([applied, this.#applying]);
-    }
     this.#outbox.flush();
     this.#reads.flush();
     this.#member.closeInput();
@@ -218,9 +218,6 @@ export class Replica<Result> implements Group<Result> {
   async *#processLines(): AsyncGenerator<GroupEvent> {
     const { apply } = this.#program;
     for (;;) {
-      if (this.#outbox.requeueExpired(this.#requests, !this.#isLeaving)) {
-        this.#whenApplied(this.#outbox.hold());
-      }
       // A program that asks for the next event has applied the previous one.
       this.#markApplied();
       if (this.#earlyCheck === "due") await this.#checkEarly();
@@ -243,12 +240,10 @@ export class Replica<Result> implements Group<Result> {
           if (key !== null) this.#requests.add(key, ""); // A loop can't report a result.
           yield message;
         }
-      } else if (line.event === "expired") {
-        this.#outbox.expire(line.seq);
       } else if (line.event === "readable") {
         this.#reads.answer(line.count);
       } else {
-        if (line.event === "ready") this.#isReady = this.#hasBeenReady = true;
+        if (line.event === "ready") this.#isReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
         yield toEvent(line);
       }
@@ -274,7 +269,6 @@ export class Replica<Result> implements Group<Result> {
   #admit({ position, self, seq }: Message, key: RequestKey | null): boolean {
     this.position = position;
     this.#startedCount++;
-    if (self) this.#outbox.markDelivered(seq, this.#requests);
     if (key !== null && this.#requests.has(key.id)) {
       if (self) this.#outbox.settle(seq, this.#requests.outcome(key));
       return false;
@@ -289,7 +283,6 @@ export class Replica<Result> implements Group<Result> {
     key: RequestKey | null,
   ): Promise<void> {
     let outcome: Outcome;
-    this.#isInApply = true;
     try {
       outcome = { result: await apply(message) };
     } catch (error) {
@@ -299,11 +292,9 @@ export class Replica<Result> implements Group<Result> {
       }
       outcome = { error: error.message };
     }
-    this.#isInApply = false;
     if (key !== null) {
       const json = encodeOutcome(outcome);
       this.#requests.add(key, json);
-      this.#outbox.settleUnsent(key.id, this.#requests);
       if (message.self) outcome = JSON.parse(json || "{}");
     }
     if (message.self) this.#outbox.settle(message.seq, outcome);
@@ -313,17 +304,14 @@ export class Replica<Result> implements Group<Result> {
     const { snapshots } = this.#program;
     if (snapshots !== null) {
       this.position = line.position;
-      const requests = new RequestTable(await snapshots.restore(line), this.#requests);
-      const mayBeOld = this.#hasBeenReady || this.#outbox.hasReachedEarlyLimit;
-      const hasGap = mayBeOld && requests.hasGapAfter(this.#requests.addedCount);
-      this.#requests = requests;
-      this.#outbox.settleRestored(line.own, requests, hasGap);
+      this.#requests = new RequestTable(await snapshots.restore(line));
+      this.#outbox.settleRestored(line.own, this.#requests);
     }
     this.#startedCount++;
   }
 
   async #save(file: string | undefined): Promise<void> {
-    const answer = await this.#program.snapshots?.save(this.#requests.rows(), file);
+    const answer = await this.#program.snapshots?.save(this.#requests.save(), file);
     if (answer) this.#member.write(answer);
   }
 
@@ -377,12 +365,11 @@ export class Replica<Result> implements Group<Result> {
       this.#canRead = line.reads;
     } else if (line.event === "left") this.#isLeaving = this.#hasLeft = true;
     else if (line.event === "pause") this.#outbox.pause();
-    else if (line.event === "resume") this.#whenApplied(this.#outbox.resume());
+    else if (line.event === "resume") this.#outbox.resume();
     else if (line.event === "applied-wanted") {
       this.#whenApplied(() => this.#member.write(`{"applied":${this.position ?? 0}}`));
     } else {
       if (line.event === "deliver" || line.event === "restore") this.#receivedCount++;
-      else if (line.event === "ready") this.#outbox.markReady();
       this.#pendingLines.push(line);
     }
   }

@@ -4,9 +4,10 @@ import { Buffer } from "node:buffer";
 import process from "node:process";
 import { CallError } from "./api.ts";
 import type { RequestKey } from "./envelope.ts";
+import { IdArchive, type SavedArchive } from "./id_archive.ts";
 import { encodeState } from "./state_encoding.ts";
 
-/** All programs of a group must remember the same number of IDs, or their states diverge. */
+/** Beyond this number, the oldest IDs move to the archive, without their results. */
 const MAX_REQUEST_IDS = 100_000;
 
 /** Beyond this total, the oldest results are dropped. Their IDs stay. */
@@ -17,80 +18,67 @@ export interface Outcome {
   readonly result?: unknown;
   readonly error?: string;
   readonly isIdReused?: true;
-  readonly isExpired?: true;
 }
 
-export type RequestRow = readonly [id: string, digest: string, outcomeJson: string];
+type RequestRow = readonly [id: string, digest: string, outcomeJson: string];
 
-/** The latest request IDs, oldest first. It is part of the replicated state. */
+/** The table's fields in a snapshot. */
+export interface SavedRequests extends SavedArchive {
+  readonly calls: readonly RequestRow[];
+}
+
+/** The IDs of all applied requests, and the latest outcomes. It is part of the replicated state. */
 export class RequestTable {
+  readonly archive: IdArchive;
   readonly #digests = new Map<string, string>();
   readonly #outcomes = new Map<string, string>();
   #outcomeBytes = 0;
-  #newestId = "";
-  #addedCount = 0;
   // These iterators follow the maps. A new one would have to skip all deleted entries first.
+  // Every deletion must advance them, because V8 keeps a map's old storage for an iterator that rests.
   readonly #oldestIds = this.#digests.keys();
   readonly #oldestOutcomeIds = this.#outcomes.keys();
 
-  /** `earlier` is the table that a snapshot's rows replace. */
-  constructor(rows: readonly RequestRow[], earlier?: RequestTable) {
-    for (const [id, digest, outcomeJson] of rows) this.add({ id, digest }, outcomeJson);
-    if (earlier !== undefined) this.#addedCount += earlier.#addedCount - earlier.#overlapWith(rows);
-  }
-
-  /** The number of IDs that this process has seen added, also through snapshots. */
-  get addedCount(): number {
-    return this.#addedCount;
-  }
-
-  /** Whether IDs may have been both added and removed since `addedCount` had this value. */
-  hasGapAfter(addedCount: number): boolean {
-    return this.#addedCount - addedCount >= MAX_REQUEST_IDS;
+  constructor(saved: SavedRequests) {
+    this.archive = new IdArchive(saved);
+    for (const [id, digest, outcomeJson] of saved.calls) this.add({ id, digest }, outcomeJson);
   }
 
   has(id: string): boolean {
-    return this.#digests.has(id);
+    return this.#digests.has(id) || this.archive.has(id);
   }
 
   add({ id, digest }: RequestKey, outcomeJson: string): void {
     this.#digests.set(id, digest);
-    this.#newestId = id;
-    this.#addedCount++;
     if (this.#digests.size > MAX_REQUEST_IDS) {
       const oldest = this.#oldestIds.next().value!;
       this.#digests.delete(oldest);
-      this.#dropOutcome(oldest);
+      if (this.#outcomes.has(oldest)) this.#dropOldestOutcome();
+      this.archive.add(oldest);
     }
     const length = Buffer.byteLength(outcomeJson);
     if (length === 0 || length > MAX_RESULT_BYTES) return;
     this.#outcomes.set(id, outcomeJson);
     this.#outcomeBytes += length;
-    while (this.#outcomeBytes > MAX_RESULT_BYTES) {
-      this.#dropOutcome(this.#oldestOutcomeIds.next().value!);
-    }
+    while (this.#outcomeBytes > MAX_RESULT_BYTES) this.#dropOldestOutcome();
   }
 
   outcome({ id, digest }: RequestKey): Outcome {
-    if (this.has(id) && this.#digests.get(id) !== digest) return { isIdReused: true };
+    if (this.#digests.has(id) && this.#digests.get(id) !== digest) return { isIdReused: true };
     return JSON.parse(this.#outcomes.get(id) ?? "{}");
   }
 
-  rows(): RequestRow[] {
-    return Array.from(this.#digests, ([id, digest]) => [id, digest, this.#outcomes.get(id) ?? ""]);
+  /** The result is valid until the next `add`. */
+  save(): SavedRequests {
+    const calls = Array.from(
+      this.#digests,
+      ([id, digest]): RequestRow => [id, digest, this.#outcomes.get(id) ?? ""],
+    );
+    return { ...this.archive.save(), calls };
   }
 
-  /** Counts the first rows, with which this table ends. One ID alone may have been used again. */
-  #overlapWith(rows: readonly RequestRow[]): number {
-    for (const [i, [id]] of rows.entries()) {
-      if (!this.has(id)) break;
-      if (id === this.#newestId) return i + 1;
-    }
-    return 0;
-  }
-
-  #dropOutcome(id: string): void {
-    this.#outcomeBytes -= Buffer.byteLength(this.#outcomes.get(id) ?? "");
+  #dropOldestOutcome(): void {
+    const id = this.#oldestOutcomeIds.next().value!;
+    this.#outcomeBytes -= Buffer.byteLength(this.#outcomes.get(id)!);
     this.#outcomes.delete(id);
   }
 }
@@ -118,12 +106,6 @@ export function resultOf(outcome: Outcome): unknown {
   if (outcome.error !== undefined) throw new CallError(outcome.error);
   if (outcome.isIdReused) {
     throw new CallError("This ID was used for a different request", "id-reused");
-  }
-  if (outcome.isExpired) {
-    throw new CallError(
-      "The call expired and wasn't applied, but a retry elsewhere may have been",
-      "outcome-unknown",
-    );
   }
   throw new CallError("The request was applied, but its result is unknown", "result-unknown");
 }

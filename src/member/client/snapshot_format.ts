@@ -5,40 +5,70 @@
 import { Buffer } from "node:buffer";
 import { type FileHandle, open } from "node:fs/promises";
 import type { FileStateOptions } from "./options.ts";
-import type { RequestRow } from "./request_table.ts";
+import type { SavedRequests } from "./request_table.ts";
 
 const SNAPSHOT_KEY = "mpcomm-snapshot";
 const SNAPSHOT_MAGIC = `{"${SNAPSHOT_KEY}":`;
 const CHUNK_BYTES = 2 ** 20;
 
+/** In a file, the fingerprints are written and read in parts, since a string has at most 512 MiB. */
+const FINGERPRINTS_START = `${SNAPSHOT_MAGIC}1,"fingerprints":[`;
+const BUCKETS_PER_PART = 1024;
+
 /** A snapshot with its request IDs. Without `state`, the state follows it in the file. */
-export interface SnapshotRecord {
+export interface SnapshotRecord extends SavedRequests {
   readonly [SNAPSHOT_KEY]?: unknown;
-  readonly calls: readonly RequestRow[];
   readonly state?: unknown;
   /** The program's own digest of the state that follows. */
-  readonly digest?: string;
+  readonly digest?: string | undefined;
 }
 
-export function encodeRecord(calls: readonly RequestRow[], stateJson: string): string {
-  return `${SNAPSHOT_MAGIC}1,"calls":${JSON.stringify(calls)},"state":${stateJson}}`;
+/** Yields the parts of a record. Without `stateJson`, a state in the program's own format follows. */
+export function* encodeRecord(
+  { fingerprints, ...otherFields }: Omit<SnapshotRecord, "state">,
+  stateJson?: string,
+): Generator<string> {
+  if (fingerprints === undefined) yield `${SNAPSHOT_MAGIC}1,`;
+  else {
+    yield FINGERPRINTS_START;
+    for (let start = 0; start < fingerprints.length; start += BUCKETS_PER_PART) {
+      const end = start + BUCKETS_PER_PART;
+      yield `"${fingerprints.slice(start, end).join('","')}"`;
+      yield end < fingerprints.length ? "," : "],";
+    }
+  }
+  yield JSON.stringify(otherFields).slice(1, -1);
+  yield stateJson === undefined ? "}" : `,"state":${stateJson}}`;
 }
 
-/** Returns the record that precedes a state in the program's own format. */
-export function encodeHeader(calls: readonly RequestRow[], digest: string | undefined): string {
-  return JSON.stringify({ [SNAPSHOT_KEY]: 1, calls, digest });
+function decodeRecord(line: Buffer): SnapshotRecord {
+  let start = FINGERPRINTS_START.length;
+  if (line.toString("latin1", 0, start) !== FINGERPRINTS_START) return JSON.parse(line.toString());
+  const end = line.indexOf("]", start);
+  const fingerprints: string[] = [];
+  while (start < end) {
+    const comma = line.indexOf(",", start + CHUNK_BYTES);
+    const partEnd = comma === -1 ? end : Math.min(comma, end);
+    for (const bucket of JSON.parse(`[${line.toString("latin1", start, partEnd)}]`)) {
+      fingerprints.push(bucket);
+    }
+    start = partEnd + 1;
+  }
+  return { ...JSON.parse(FINGERPRINTS_START + line.toString("utf8", end)), fingerprints };
 }
 
 /** Returns the bare state if that is unambiguous, since programs without a client can read it. */
 export function encodeInline(
-  calls: readonly RequestRow[],
+  requests: SavedRequests,
   json: string,
   initialJson: string,
 ): string {
   const isAmbiguous = json === "null"
     ? initialJson !== "null"
     : json.includes(SNAPSHOT_KEY) && isSnapshotRecord(JSON.parse(json));
-  return calls.length > 0 || isAmbiguous ? encodeRecord(calls, json) : json;
+  return requests.calls.length > 0 || isAmbiguous
+    ? [...encodeRecord(requests, json)].join("")
+    : json;
 }
 
 export function decodeInline(snapshot: unknown, initialJson: string): SnapshotRecord {
@@ -75,7 +105,7 @@ export async function readSnapshotRecord(
     parts.push(end === -1 ? chunk : chunk.subarray(0, end));
     if (end === -1) continue;
     const line = Buffer.concat(parts);
-    return { record: checkFormat(JSON.parse(line.toString())), length: line.length + 1 };
+    return { record: checkFormat(decodeRecord(line)), length: line.length + 1 };
   }
   throw new Error(`${path} wasn't written by an mpcomm client`);
 }
@@ -92,14 +122,15 @@ export async function* readChunks(file: FileHandle, offset: number): AsyncGenera
 
 export async function writeSnapshotFile(
   path: string,
-  record: string,
+  recordParts: Iterable<string>,
   writeState: FileStateOptions["writeSnapshot"] | null,
 ): Promise<void> {
   const file = await open(path, "w", 0o600);
   // Writes are chained, so that they keep their order and their errors if they aren't awaited.
-  let written = writeAll(file, `${record}\n`);
+  let written = Promise.resolve();
   try {
-    await written;
+    for (const part of recordParts) await writeAll(file, part);
+    await writeAll(file, "\n");
     await writeState?.((chunk) => written = written.then(() => writeAll(file, chunk)));
     await written;
   } finally {

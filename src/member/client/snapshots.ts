@@ -3,11 +3,10 @@
 import { open } from "node:fs/promises";
 import type { RestoreLine } from "./lines.ts";
 import type { CheckOptions, FileStateOptions, StateOptions } from "./options.ts";
-import type { RequestRow } from "./request_table.ts";
+import type { SavedRequests } from "./request_table.ts";
 import { SnapshotChecker } from "./snapshot_checker.ts";
 import {
   decodeInline,
-  encodeHeader,
   encodeInline,
   encodeRecord,
   readChunks,
@@ -54,25 +53,31 @@ export class Snapshots {
    * Takes a snapshot, and returns the line that answers the member. Returns null if the snapshot has
    * lost content, so that the member keeps the messages from which the state can be rebuilt.
    */
-  async save(calls: readonly RequestRow[], path: string | undefined): Promise<string | null> {
+  async save(requests: SavedRequests, path: string | undefined): Promise<string | null> {
     const { jsonState, fileState } = this.#settings;
     const digest = path === undefined ? undefined : await this.checker.digest();
     if (fileState !== null) {
       // Such a program has a durable member, which always offers a file.
-      await writeSnapshotFile(path!, encodeHeader(calls, digest), fileState.writeSnapshot);
+      await writeSnapshotFile(
+        path!,
+        encodeRecord({ ...requests, digest }),
+        fileState.writeSnapshot,
+      );
       return writtenLine(digest);
     }
     const encoded = encodeState(await jsonState!.snapshot());
     const { json, unsupported } = encoded;
     this.checker.checkValues(encoded);
     if (unsupported.some(({ loss }) => loss === "content")) return null;
-    if (path === undefined) return `{"snapshot":${encodeInline(calls, json, this.#initialJson)}}`;
-    await writeSnapshotFile(path, encodeRecord(calls, json), null);
+    if (path === undefined) {
+      return `{"snapshot":${encodeInline(requests, json, this.#initialJson)}}`;
+    }
+    await writeSnapshotFile(path, encodeRecord(requests, json), null);
     return writtenLine(digest);
   }
 
   /** Replaces the program's state, and returns the snapshot's table of requests. */
-  async restore({ snapshot, file: path, own }: RestoreLine): Promise<readonly RequestRow[]> {
+  async restore({ snapshot, file: path, own }: RestoreLine): Promise<SavedRequests> {
     if (path === undefined) {
       return await this.#restoreJson(decodeInline(snapshot, this.#initialJson), own);
     }
@@ -85,23 +90,21 @@ export class Snapshots {
       }
       await fileState.readSnapshot(readChunks(file, length), own);
       await this.checker.checkRestoredDigest(record.digest);
-      return record.calls;
+      return record;
     } finally {
       await file.close();
     }
   }
 
-  async #restoreJson(
-    { calls, state }: SnapshotRecord,
-    own: number,
-  ): Promise<readonly RequestRow[]> {
+  async #restoreJson(record: SnapshotRecord, own: number): Promise<SavedRequests> {
+    const { state } = record;
     const { jsonState } = this.#settings;
     if (state === undefined) throw new Error("Other programs in this group use binary snapshots");
     if (jsonState === null) {
       throw new Error("Other programs in this group use JSON snapshots, which need restore");
     }
     await this.checker.checkRestore(state, () => jsonState.restore(state, own));
-    return calls;
+    return record;
   }
 }
 

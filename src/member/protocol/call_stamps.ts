@@ -1,5 +1,6 @@
 /**
  * Keeps a call from taking effect after the clients' table of request IDs has forgotten its retry.
+ * Only a program without an archive of IDs needs this, and asks for it with the feature `expired`.
  *
  * Each of the program's calls is stamped with its position among the group's calls when it is
  * submitted, and is refused instead of multicast once the table may have moved past that stamp. The

@@ -7,9 +7,6 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { envelope, type MockMember, record, row, testEachClient } from "./mock_member.ts";
 
-/** If `restoreFullTable` follows a table with only this ID, it was forgotten and then used again. */
-const REUSED_ID = "99999";
-
 testEachClient("calls", {
   async "without IDs, messages and snapshots are those of any other program"(start) {
     await using member = await start();
@@ -73,19 +70,6 @@ testEachClient("calls", {
     assert.deepEqual(snapshot, record([], state));
     member.send({ event: "restore", snapshot, own: 0 });
     assert.deepEqual(await member.snapshot(), snapshot);
-  },
-
-  async "exactly the last 100,000 IDs are remembered"(start) {
-    await using member = await start();
-    const calls = Array.from({ length: 100_000 }, (_, i) => row(`${i}`, "add", { result: i }));
-    member.send({ event: "restore", snapshot: record(calls, 0), own: 0 });
-    await member.settle();
-    assert.deepEqual(await member.replica.call("add", "0"), { result: 0 });
-    assert.deepEqual(await member.call("add", "new"), { result: [1, "add", 1] });
-    assert.deepEqual(await member.replica.call("add", "1"), { result: 1 });
-    assert.deepEqual(await member.call("add", "0"), { result: [2, "add", 2] });
-    const { calls: kept } = await member.snapshot() as { calls: string[][] };
-    assert.deepEqual([kept.length, kept[0]![0], kept.at(-1)![0]], [100_000, "2", "0"]);
   },
 
   async "beyond 16 MiB, the oldest results are dropped but their IDs stay"(start) {
@@ -188,131 +172,14 @@ testEachClient("calls", {
     );
   },
 
-  async "an expired call gets its outcome from the table, or is sent again"(start) {
+  async "a paused call isn't sent if it is cancelled, nor applied after a retry elsewhere"(start) {
     await using member = await start();
-    const known = await member.beginCall("add", "x");
-    const unknown = await member.beginCall("add", "y");
-    member.deliver(envelope("x", "add"));
-    member.send({ event: "expired", seq: 2 });
-    member.send({ event: "expired", seq: 1 });
-    assert.deepEqual(await known.outcome, { result: [1, "add", 1] });
-    member.deliverOwn(await Promise.race([member.readMulticast(), unknown.outcome.then(() => "")]));
-    assert.deepEqual(await unknown.outcome, { result: [2, "add", 2] });
-    assert.deepEqual(await member.call("add"), { result: [3, "add", 3] });
-  },
-
-  async "an expired call fails only if the table may have forgotten its ID"(start) {
-    for (const newestId of ["0", "forgotten", REUSED_ID]) {
-      await using member = await start();
-      await member.call("add", newestId);
-      const { text, outcome } = await member.beginCall("add", "x");
-      restoreFullTable(member);
-      member.send({ event: "expired", seq: 2 });
-      if (newestId !== "0") {
-        await member.settle();
-        assert.deepEqual(await outcome, { code: "outcome-unknown" });
-      } else {
-        assert.equal(await Promise.race([member.readMulticast(), outcome]), text);
-        member.deliverOwn(text);
-        assert.deepEqual(await outcome, { result: [6, "add", 2] });
-      }
-    }
-  },
-
-  async "an expired call never takes effect after a later message"(start, language) {
-    if (language === "Go") return; // Its calls block, so concurrent ones have no order.
-    for (const isRestored of [false, true]) {
-      await using member = await start();
-      const first = await member.beginCall("first", "x");
-      const second = await member.beginCall("second");
-      member.send({ event: "expired", seq: 1 });
-      await member.settle();
-      if (isRestored) member.send({ event: "restore", snapshot: 1, own: 2 });
-      else member.deliverOwn(second.text);
-      assert.deepEqual(await first.outcome, { code: "outcome-unknown" });
-      await second.outcome;
-      assert.equal(await member.snapshot(), 1);
-    }
-  },
-
-  async "expired calls are sent again in their order, before unsent ones"(start, language) {
-    if (language === "Go") return;
-    await using member = await start();
-    const { text, outcome } = await member.beginCall("earlier");
-    const calls = [await member.beginCall("first", "1"), await member.beginCall("second", "2")];
-    calls.push({ text: envelope("x", "add"), ...await callDuringPause(member) });
-    for (const seq of [2, 3]) member.send({ event: "expired", seq });
-    member.send({ event: "deliver", sender: "a", seq: 1, self: true, text, position: 0 });
-    await outcome;
-    member.send({ event: "resume" });
-    for (const call of calls) {
-      assert.equal(await member.readMulticast(), call.text);
-      member.deliverOwn(call.text);
-      assert.ok("result" in await call.outcome);
-    }
-  },
-
-  async "an expired call isn't sent again if it is cancelled"(start) {
-    await using member = await start();
-    const outcome = member.replica.call("add", "x", 1000);
-    await member.readMulticast();
-    assert.deepEqual(await outcome, { code: "other" });
-    member.send({ event: "expired", seq: 1 });
-    await member.settle();
-    assert.deepEqual(await member.call("next"), { result: [1, "next", 1] });
-  },
-
-  async "before the first ready, a call goes to the member despite a pause"(start) {
-    await using member = await start("count", { isReady: false });
-    member.send({ event: "pause" });
-    await member.settle();
-    const outcome = member.replica.call("add", "x", 20_000);
-    assert.equal(await Promise.race([member.readMulticast(), outcome]), envelope("x", "add"));
-    restoreFullTable(member);
-    member.send({ event: "ready", start: "joined" });
-    member.send({ event: "expired", seq: 1 });
-    assert.deepEqual(await outcome, { code: "outcome-unknown" });
-  },
-
-  async "before the first ready, a pause holds calls back after 16 MiB"(start) {
-    await using member = await start("count", { isReady: false });
-    const early: { readonly outcome: Promise<unknown> }[] = [];
-    for (let i = 0; i < 17; i++) early.push(await member.beginCall("x".repeat(990_000), "big"));
-    const { outcome } = await callDuringPause(member);
-    await member.settle();
-    restoreFullTable(member);
-    member.send({ event: "resume" });
-    assert.deepEqual(await outcome, { code: "outcome-unknown" });
-    member.exit();
-    await Promise.all(early.map((call) => call.outcome));
-  },
-
-  async "a paused call isn't sent if it is cancelled, or delivered from elsewhere"(start) {
-    await using member = await start();
-    const { outcome } = await callDuringPause(member);
+    const { outcome } = await member.callDuringPause("x");
     member.deliver(envelope("x", "add"));
     member.send({ event: "resume" });
-    await member.settle();
+    member.deliverOwn(await member.readMulticast());
     assert.deepEqual(await outcome, { result: [1, "add", 1] });
-    assert.deepEqual(await member.call("next"), { result: [2, "next", 2] });
-  },
-
-  async "a paused call fails only if a snapshot may have forgotten its ID"(start) {
-    for (const newestId of ["0", "forgotten", REUSED_ID]) {
-      await using member = await start();
-      member.deliver(envelope(newestId, "add"));
-      const { outcome } = await callDuringPause(member);
-      restoreFullTable(member);
-      member.send({ event: "resume" });
-      if (newestId !== "0") {
-        await member.settle();
-        assert.deepEqual(await outcome, { code: "outcome-unknown" });
-      } else {
-        const { multicast: text } = await member.read();
-        member.send({ event: "deliver", sender: "a", seq: 1, self: true, text, position: 9 });
-        assert.deepEqual(await outcome, { result: [6, "add", 9] });
-      }
-    }
+    assert.deepEqual(await member.call("next"), { result: [2, "next", 3] });
   },
 
   async "a divergence is passed on to the program"(start) {
@@ -322,19 +189,3 @@ testEachClient("calls", {
     assert.deepEqual(await member.replica.event("diverged"), event);
   },
 });
-
-/** Restores the count 5, and the IDs 0 to 99,999. */
-function restoreFullTable(member: MockMember): void {
-  const [, digest, outcome] = row("", "add", null);
-  const calls = Array.from({ length: 100_000 }, (_, i) => [`${i}`, digest, outcome]);
-  member.restoreFile(`${JSON.stringify(record(calls, 5))}\n`);
-}
-
-/** Leaves a call with the ID `x` waiting in the client, and another one that has timed out. */
-async function callDuringPause(member: MockMember) {
-  member.send({ event: "pause" });
-  await member.settle();
-  const outcome = member.replica.call("add", "x");
-  assert.deepEqual(await member.replica.call("add", "cancelled", 200), { code: "other" });
-  return { outcome };
-}

@@ -41,11 +41,12 @@ export class MockMember implements AsyncDisposable {
     folder: ProgramFolder,
     variant: string,
     listening: object,
+    isDurable: boolean,
   ): Promise<MockMember> {
     const server = createServer({ allowHalfOpen: true }).listen(0, "127.0.0.1");
     await once(server, "listening");
     folder.add("mpcomm", `exec deno eval '${RELAY}' ${(server.address() as AddressInfo).port}`);
-    const replica = new Replica(command, folder, { name: "a", isDurable: true, variant });
+    const replica = new Replica(command, folder, { name: "a", isDurable, variant });
     const earlyEnd = replica.end().then(({ stderr }) => assert.fail(`It has ended: ${stderr}`));
     const [socket] = await Promise.race([once(server, "connection"), earlyEnd])
       .finally(() => server.close());
@@ -94,6 +95,15 @@ export class MockMember implements AsyncDisposable {
   ): Promise<{ readonly text: unknown; readonly outcome: Promise<Outcome> }> {
     const outcome = this.replica.call(request, id);
     return { text: await this.readMulticast(), outcome };
+  }
+
+  /** Leaves a call of `add` waiting in the client, and another one that has timed out. */
+  async callDuringPause(id: string): Promise<{ readonly outcome: Promise<Outcome> }> {
+    this.send({ event: "pause" });
+    await this.settle();
+    const outcome = this.replica.call("add", id);
+    assert.deepEqual(await this.replica.call("add", "cancelled", 200), { code: "other" });
+    return { outcome };
   }
 
   /** Lets the replica read, and takes its request without answering it. */
@@ -189,6 +199,7 @@ export function record(calls: readonly string[][], state?: unknown): object {
 
 interface StartOptions {
   readonly isReady?: boolean;
+  readonly isDurable?: boolean;
   /** The optional fields of the first event. */
   readonly listening?: object;
 }
@@ -204,8 +215,8 @@ export function testEachClient(topic: string, scenes: Scenes): void {
       await using folder = await ProgramFolder.create();
       const command = await prepare(language, folder);
       const start: Start = async (variant = "count", options = {}) => {
-        const { isReady = true, listening = { reads: true } } = options;
-        const member = await MockMember.start(command, folder, variant, listening);
+        const { isReady = true, isDurable = true, listening = { reads: true } } = options;
+        const member = await MockMember.start(command, folder, variant, listening, isDurable);
         if (isReady) member.send({ event: "ready", start: "first" });
         return member;
       };

@@ -4,8 +4,8 @@
  * In the variants `count` and `count-file`, its state is a count.
  * Its `apply` refuses `refuse`, fails on `crash`, returns N characters for
  * `big N`, and replaces the state for `set JSON`. Any other text increments the count, and returns
- * `[count, text, position]`. For each line of its input, it calls, reads its snapshot or leaves, and
- * prints the outcome.
+ * `[count, text, position]`. For each line of its input, it calls, makes an ID, reads its snapshot or
+ * leaves, and prints the outcome.
  *
  * In the others, its state is `{ items, changes }`. It applies `put KEY`, `delete KEY`, `local KEY`,
  * which stores its process ID, and `lossy`, which sets a field `balances` that JSON doesn't preserve.
@@ -72,7 +72,7 @@ export async function prepareReleased(
   Deno.writeFileSync(`${path}/${name}`, gunzipSync(packed));
   if (language === "Python") return pythonCommand(pathOf("replicas/replica.py"), path);
   const source = Deno.readTextFileSync(pathOf("replicas/replica.go")).replace(/^\t\. ".*"$/m, "");
-  const newerNames = `var ErrOutcomeUnknown error
+  const newerNames = `func (*Group) NewID() string { panic("not in this release") }
     func (*Group) Read(context.Context, func()) error { panic("not in this release") }`;
   Deno.writeTextFileSync(`${path}/replica.go`, `${source}${newerNames}\n`);
   return await buildGo(folder, `${path}/replica.go`, `${path}/${name}`);
@@ -130,6 +130,10 @@ export class Replica extends Program {
   /** The result is the snapshot. A failure's reason is printed on stderr. */
   read(timeoutMs?: number): Promise<Outcome> {
     return this.#ask({ action: "read", timeoutMs });
+  }
+
+  async newId(): Promise<string> {
+    return (await this.#ask({ action: "new-id" }) as { result: string }).result;
   }
 
   leave(): Promise<Outcome> {

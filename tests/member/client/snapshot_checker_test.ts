@@ -33,7 +33,7 @@ Deno.test("a snapshot whose content JSON drops is named once, and isn't saved", 
     const { program, snapshots, checker } = await start();
     program.state = { jobs: [0, { x: value }] };
     await checker.checkEarly();
-    assert.equal(await snapshots.save([], undefined), null);
+    assert.equal(await snapshots.save({ calls: [] }, undefined), null);
     const [warning, ...others] = checker.takeWarnings();
     assert.ok(warning.includes(`${what} at state.jobs[1].x,`), warning);
     assert.deepEqual(others, []);

@@ -11,7 +11,6 @@ import { writeExecutable } from "../../executable_file.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { inTime } from "../../waiter.ts";
-import { envelope } from "./mock_member.ts";
 
 /** Asks for two snapshots, and delivers each answer's length. */
 const ASKING = `#!/bin/sh
@@ -145,42 +144,6 @@ testWith("a POSIX shell")("one snapshot is taken early, unless there is no histo
   }
 });
 
-testWith("a POSIX shell")("leave doesn't send a paused call that has been delivered", async () => {
-  using folder = new TemporaryFolder();
-  const events = [
-    { event: "listening", name: "ada" },
-    { event: "ready", start: "first" },
-    { event: "pause" },
-    { event: "deliver", sender: "ben", seq: 1, text: envelope("x", "add") },
-  ];
-  writeExecutable(
-    `${folder}/mpcomm`,
-    `#!/bin/sh
-cat <<'END'
-${events.map((event) => JSON.stringify(event)).join("\n")}
-END
-cat >"$0.input"
-echo '{"event":"left"}'
-`,
-  );
-  const isApplying = Promise.withResolvers<void>();
-  const result = Promise.withResolvers<number>();
-  const group = await joinGroup({
-    executable: `${folder}/mpcomm`,
-    apply() {
-      isApplying.resolve();
-      return result.promise;
-    },
-    snapshot: () => 0,
-    restore() {},
-  });
-  await inTime(isApplying.promise, "call of apply");
-  const outcomes = Promise.all([group.call("add", { id: "x" }), group.leave()]);
-  result.resolve(1);
-  assert.deepEqual(await outcomes, [1, undefined]);
-  assert.doesNotMatch(Deno.readTextFileSync(`${folder}/mpcomm.input`), /multicast/);
-});
-
 testWith("a POSIX shell")("a state of null is restored as null", async () => {
   let owner: string | null = "ada";
   await warningsWith({
@@ -216,7 +179,7 @@ echo '{"event":"left"}'
       }
       assert.equal(
         await Deno.readTextFile(`${folder}/mpcomm.answer`),
-        `applied,expired {"applied":${position}}\n`,
+        `applied {"applied":${position}}\n`,
       );
     }
   },
@@ -224,6 +187,6 @@ echo '{"event":"left"}'
 
 testWith("POSIX files")("a program's snapshot file is private from the start", async () => {
   using folder = new TemporaryFolder();
-  await writeSnapshotFile(`${folder}/snapshot`, "{}", null);
+  await writeSnapshotFile(`${folder}/snapshot`, ["{}"], null);
   assert.equal(Deno.statSync(`${folder}/snapshot`).mode! & 0o777, 0o600);
 });

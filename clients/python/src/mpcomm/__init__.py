@@ -27,7 +27,7 @@ A program that passes its state to `join` needs no loop, and can use `call`:
             self.total = saved
 
     group = await mpcomm.join(*options, state=Counter())
-    total = await group.call("5", id="order-17")
+    total = await group.call("5", id=group.new_id())
 
 After `await group.read()`, its state has every call that had been answered at any member.
 

@@ -9,9 +9,8 @@ class CallError(Exception):
 
     - "refused": `apply` raised `CallError(message)`.
     - "id-reused": the ID belongs to a different request, so this one wasn't applied.
-    - "result-unknown": the request was applied, but this program doesn't have the result.
-    - "outcome-unknown": the call waited until the group may have forgotten its ID. This attempt wasn't
-      applied, but a retry at another member may have been."""
+    - "result-unknown": the request, or one with its ID, was applied, but this program doesn't have the
+      result."""
 
     def __init__(self, message: str, code: str = "refused") -> None:
         super().__init__(message)

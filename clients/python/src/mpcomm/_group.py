@@ -10,9 +10,10 @@ import sys
 import traceback
 from collections import deque
 from collections.abc import AsyncIterator
+from itertools import count
 from typing import Any
 
-from ._calls import Call, CallQueue, RequestTable, encode_outcome
+from ._calls import Call, RequestTable, encode_outcome
 from ._checker import SnapshotChecker
 from ._errors import CallError, MemberError, SnapshotError
 from ._reads import PendingReads
@@ -23,11 +24,8 @@ from ._wire import check_record, encode_record, is_record, read_record_line, to_
 EVENTS_MAX = 10_000
 UNREADY_EVENTS_MAX = 4
 
-# Before the first `ready`, only the member can tell a call's age. So this much is sent despite a pause.
-_EARLY_CHARS_MAX = 16 * 2**20
-
 _CHANGES = {"deliver", "restore"}
-_CONTROLS = {"pause", "resume", "applied-wanted", "expired"}
+_CONTROLS = {"pause", "resume", "applied-wanted"}
 _ACTIONS = {
     "deliver": "apply a message",
     "restore": "restore a snapshot",
@@ -49,7 +47,7 @@ async def join(
     With a `state`, the group calls its methods instead of yielding `deliver`, `snapshot-wanted` and
     `restore`. It warns on stderr if a snapshot may not restore the state."""
     group = Group(state, "--from-now-on" not in options, _data_directory(options))
-    env = {**os.environ, "MPCOMM_PROGRAM_FEATURES": "applied,expired"}
+    env = {**os.environ, "MPCOMM_PROGRAM_FEATURES": "applied"}
     loop = asyncio.get_running_loop()
     try:
         await loop.subprocess_exec(lambda: group, command, "member", *options, stderr=None, env=env)
@@ -110,11 +108,11 @@ class Group(asyncio.SubprocessProtocol):
         self._taken_changes = 0  # how many of those it has taken
         self._applied_changes = 0  # and how many it has finished with
         self._reports_due: deque[int] = deque()  # `_queued_changes` at each unanswered `applied-wanted`
-        self._requests = RequestTable()
-        self._unsent_calls = CallQueue()
+        self._requests = RequestTable({"calls": []})
+        self._session = f"mpcomm:{os.urandom(12).hex()}"
+        self._id_numbers = count(1)
+        self._unsent_calls: deque[Call] = deque()
         self._sent_calls: dict[int, Call] = {}  # by `seq`
-        self._finished_seq = 0  # the messages up to here are delivered, or dealt with after their expiry
-        self._expired_seqs: set[int] = set()  # the later calls that the member will never deliver
         self._reads = PendingReads(lambda: self._write_line('{"read":true}'))
         self._can_read: bool | None = None  # An older member doesn't say.
         self._snapshot_file: str | None = None  # offered by an unanswered `snapshot-wanted`
@@ -127,7 +125,6 @@ class Group(asyncio.SubprocessProtocol):
         self._is_reading = True
         self._busy: set[str] = set()  # what can't take any more
         self._sent = 0
-        self._sent_chars = 0
         self._end: str | None = None
         self._has_left = False
         self._failure: str | None = None
@@ -146,7 +143,7 @@ class Group(asyncio.SubprocessProtocol):
         """Multicasts a request. The future has what `apply` returned here, or a CallError.
 
         Of all calls with the same `id` (1 to 255 printable ASCII characters), at any member, only the first
-        is applied, and all get its result, as a copy through JSON. This holds for the last 100,000 IDs.
+        is applied. All get its result, as a copy through JSON, while it is among the group's last 100,000.
 
         A call keeps waiting while the member is cut off. If it is cancelled, or the member ends
         (ConnectionError), the request may or may not take effect: retry it with the same `id`."""
@@ -154,18 +151,25 @@ class Group(asyncio.SubprocessProtocol):
             raise TypeError("call needs join(..., state=...)")
         if id is not None and not self._has_history:
             raise ValueError("request IDs don't work with --from-now-on, because joiners wouldn't know them")
-        call = Call(request, id, self._requests.added)
+        call = Call(request, id)
         if self._end is not None:
             call.future.set_exception(self._error())
         elif self._is_leaving:
             call.future.set_exception(ConnectionError("this member is leaving the group"))
         elif id and id in self._requests:
-            call.settle(self._requests.outcome(call, {}))  # If it were sent, the ID might be evicted first.
-        elif self._holds_calls():
-            self._unsent_calls.add(call)
+            call.settle(self._requests.outcome(call))
+        elif id and self._data is None and not self._requests.archive.fits_inline(id):
+            raise ValueError("the group's snapshots have no room for more IDs, except those from new_id()")
+        elif self._busy:
+            self._unsent_calls.append(call)
         else:
             self._sent_calls[self._send(call.message)] = call
         return call.future
+
+    def new_id(self) -> str:
+        """Returns a new request ID, which is valid at any member and after restarts. The group remembers
+        every ID for good. These take no room, and any other takes 12 bytes in memory and in snapshots."""
+        return f"{self._session}:{next(self._id_numbers)}"
 
     def read(self) -> asyncio.Future[None]:
         """A linearizable read: the future is done once the state has every message that any member had
@@ -264,13 +268,11 @@ class Group(asyncio.SubprocessProtocol):
         self.position = event.get("position")
         sender, number = event["sender"], event["seq"]
         seq = number if event.get("self") else 0
-        if seq:
-            self._mark_delivered(seq)
         call = self._sent_calls.get(seq)
         id, digest = unwrap(event)
         if id and id in self._requests:
             if call is not None:
-                self._sent_calls.pop(seq).settle(self._requests.outcome(call, {}))
+                self._sent_calls.pop(seq).settle(self._requests.outcome(call))
             return False
         if self._state is None:
             if id:
@@ -287,7 +289,6 @@ class Group(asyncio.SubprocessProtocol):
         if id:
             encoded = encode_outcome(outcome)
             self._requests.add(id, digest, encoded)
-            self._unsent_calls.settle(id, self._requests)
             outcome = json.loads(encoded) if encoded and call is not None else {}
         if self._needs_early_check:
             self._needs_early_check = False
@@ -317,9 +318,9 @@ class Group(asyncio.SubprocessProtocol):
         if self._snapshot_file is not None:
             self._write_snapshot_file(self._snapshot_file, text, digest)
             return
-        calls = self._requests.rows()
-        if calls or is_record(state):  # Otherwise programs without this client can read it.
-            text = encode_record(calls, state=text)
+        requests = self._requests.save()
+        if requests["calls"] or is_record(state):  # Otherwise programs without this client can read it.
+            text = encode_record(requests, state=text)
         self._write_line(f'{{"snapshot":{text}}}')
 
     def _write_snapshot_file(self, path: str, text: str | None, digest: str | None) -> None:
@@ -330,7 +331,7 @@ class Group(asyncio.SubprocessProtocol):
         elif digest is not None:
             fields["digest"] = to_json(digest)
         with open(path, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
-            file.writelines((encode_record(self._requests.rows(), **fields).encode(), b"\n"))
+            file.writelines((encode_record(self._requests.save(), **fields).encode(), b"\n"))
             if text is None:
                 self._state.write_snapshot(file)
         self._snapshot_file = None
@@ -344,18 +345,11 @@ class Group(asyncio.SubprocessProtocol):
         record = self._restore_file(event["file"]) if "file" in event else self._restore_inline(event)
         if "state" in record:
             event["snapshot"] = record["state"]
-        earlier, self._requests = self._requests, RequestTable(record["calls"])
-        self._requests.follow(earlier)
-        self._mark_delivered(event["own"])
+        self._requests = RequestTable(record)
         # The snapshot includes these calls, so they won't be delivered.
         for seq in [seq for seq in self._sent_calls if seq <= event["own"]]:
             call = self._sent_calls.pop(seq)
-            call.settle(self._requests.outcome(call, {}))
-        may_be_old = self.start is not None or "group" in self._busy
-        has_gap = may_be_old and not self._requests.has_all_since(earlier.added)
-        for id in self._unsent_calls.ids():
-            if has_gap or id in self._requests:
-                self._unsent_calls.settle(id, self._requests)
+            call.settle(self._requests.outcome(call))
 
     def _restore_inline(self, event: dict[str, Any]) -> dict[str, Any]:
         if "snapshot" not in event:
@@ -394,33 +388,6 @@ class Group(asyncio.SubprocessProtocol):
         elif kind == "applied-wanted":
             self._reports_due.append(self._queued_changes)
             self._report_applied()
-        elif kind == "expired" and event["seq"] in self._sent_calls:
-            self._expired_seqs.add(event["seq"])
-
-    def _mark_delivered(self, seq: int) -> None:
-        """Records the delivery of an own message, after which no earlier call may be sent again."""
-        if self._expired_seqs:
-            for call in self._take_expired(seq):
-                call.settle(self._requests.outcome(call, {"expired": True}))
-        self._finished_seq = max(self._finished_seq, seq)
-
-    def _resend_expired(self) -> None:
-        """Sends the expired calls again, once no message is in flight that they would follow."""
-        if self._finished_seq + len(self._expired_seqs) < self._sent:
-            return
-        for call in reversed(self._take_expired(self._sent)):
-            is_unapplied = call.id not in self._requests and self._requests.has_all_since(call.ids_added)
-            if is_unapplied and not self._is_leaving:
-                self._unsent_calls.add_first(call)
-            else:
-                call.settle(self._requests.outcome(call, {"expired": True}))
-        self._finished_seq = self._sent
-        self._send_calls()
-
-    def _take_expired(self, last_seq: int) -> list[Call]:
-        seqs = [seq for seq in range(self._finished_seq + 1, last_seq + 1) if seq in self._expired_seqs]
-        self._expired_seqs.difference_update(seqs)
-        return [self._sent_calls.pop(seq) for seq in seqs]
 
     def _report_applied(self) -> None:
         while self._reports_due and self._reports_due[0] <= self._applied_changes:
@@ -439,16 +406,11 @@ class Group(asyncio.SubprocessProtocol):
     def _send(self, message: str) -> int:
         self._write_line(f'{{"multicast":{to_json(message)}}}')
         self._sent += 1
-        self._sent_chars += len(message)
         return self._sent
 
-    def _holds_calls(self) -> bool:
-        is_early = self.start is None and self._sent_chars < _EARLY_CHARS_MAX
-        return "pipe" in self._busy or ("group" in self._busy and not is_early)
-
     def _send_calls(self, is_forced: bool = False) -> None:
-        while self._unsent_calls and self._end is None and (is_forced or not self._holds_calls()):
-            call = self._unsent_calls.pop()
+        while self._unsent_calls and self._end is None and (is_forced or not self._busy):
+            call = self._unsent_calls.popleft()
             if not call.future.cancelled():
                 self._sent_calls[self._send(call.message)] = call
 
@@ -508,8 +470,6 @@ class Group(asyncio.SubprocessProtocol):
                     self._can_read = event.get("reads")
                 if event.get("fatal"):
                     self._failure = event["reason"]
-            if self._expired_seqs:
-                self._resend_expired()
         if self._state is not None:  # The messages are applied already, so there is no backlog to limit.
             if self._events:
                 self._changed.set()
@@ -538,9 +498,8 @@ class Group(asyncio.SubprocessProtocol):
             if self._failure is not None:
                 self._end += f": {self._failure}"
         self.is_ready = False
-        calls = list(self._sent_calls.values())
-        while self._unsent_calls:
-            calls.append(self._unsent_calls.pop())
+        calls = [*self._sent_calls.values(), *self._unsent_calls]
+        self._unsent_calls.clear()
         for future in [call.future for call in calls] + self._reads.take_all():
             if not future.done():
                 future.set_exception(self._error())

@@ -66,10 +66,10 @@ def check_record(snapshot: dict[str, Any]) -> dict[str, Any]:
     return snapshot
 
 
-def encode_record(calls: list[tuple[str, str, str]], **fields: str) -> str:
+def encode_record(requests: dict[str, Any], **fields: str) -> str:
     """Returns a snapshot record. The values of `fields` are JSON already."""
-    rest = "".join(f',"{name}":{value}' for name, value in fields.items())
-    return f'{{"{_SNAPSHOT_KEY}":1,"calls":{to_json(calls)}{rest}}}'
+    encoded = {_SNAPSHOT_KEY: "1", **{name: to_json(value) for name, value in requests.items()}, **fields}
+    return "{" + ",".join(f'"{name}":{value}' for name, value in encoded.items()) + "}"
 
 
 def read_record_line(file: BinaryIO) -> bytes:

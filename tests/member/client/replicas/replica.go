@@ -171,6 +171,8 @@ func call(group *Group, state State, command command) {
 		if err != nil {
 			log.Print(err)
 		}
+	case "new-id":
+		result = group.NewID()
 	case "leave":
 		err = group.Leave()
 	default:
@@ -184,8 +186,6 @@ func call(group *Group, state State, command command) {
 		outcome["code"] = "id-reused"
 	case err == ErrResultUnknown:
 		outcome["code"] = "result-unknown"
-	case err == ErrOutcomeUnknown:
-		outcome["code"] = "outcome-unknown"
 	case err.Error() == "no":
 		outcome["code"] = "refused"
 	}

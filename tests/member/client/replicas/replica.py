@@ -91,6 +91,8 @@ async def call(group, state, tag, action="call", request=None, id=None, timeoutM
         if action == "read":
             await asyncio.wait_for(group.read(), timeout)
             outcome = {"result": state.snapshot()}
+        elif action == "new-id":
+            outcome = {"result": group.new_id()}
         elif action == "leave":
             outcome = {"result": await group.leave()}
         else:

@@ -94,6 +94,8 @@ createInterface(process.stdin).on("line", async (line) => {
   };
   const result = action === "read"
     ? read(options)
+    : action === "new-id"
+    ? Promise.resolve(group.newId())
     : action === "leave"
     ? group.leave().then(() => null)
     : group.call(request, options);
