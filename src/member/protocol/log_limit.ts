@@ -20,11 +20,8 @@ import type { MemberPhase } from "./program_readiness.ts";
  */
 const FULL_LOG_GRACE_MS = 3000;
 
-const SNAPSHOT_HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
-  "--from-now-on if they have no state";
-
 export type LimitedGroup =
-  & { readonly isLearner?: boolean }
+  & { readonly isLearner?: boolean } // Only a durable group has this.
   & Pick<
     ProgramGroup,
     | "self"
@@ -70,13 +67,13 @@ export class LogLimit {
         `the program hasn't given a snapshot, so this member keeps ${
           formatMib(group.logSizeBytes)
         } of ` +
-          `messages and will stop at ${formatMib(group.maxLogBytes)}: ${SNAPSHOT_HINT}`,
+          `messages and will stop at ${formatMib(group.maxLogBytes)}: ${adviseSnapshot(group)}`,
       );
     }
     if (!group.isLogFull) return this.#fullLogReporter.set("", now);
     const reason =
       "the program hasn't given a snapshot, and this member has reached its limit of " +
-      `${formatMib(group.maxLogBytes)} of messages: ${SNAPSHOT_HINT}`;
+      `${formatMib(group.maxLogBytes)} of messages: ${adviseSnapshot(group)}`;
     if (phase === "leaving" && group.queuedCount > 0) this.#actions.failAndLeave(reason);
     // A leave neither starts nor ends the grace period.
     const isFailing = phase === "leaving"
@@ -89,6 +86,13 @@ export class LogLimit {
 /** Returns whether this member is the next to leave, and another member has the state. */
 function mayLeave({ hasOtherCopy, isLearner, laggingNames, self }: LimitedGroup): boolean {
   return hasOtherCopy && (isLearner || laggingNames.at(-1) === self.name);
+}
+
+function adviseSnapshot({ isLearner }: LimitedGroup): string {
+  const alternative = isLearner === undefined
+    ? "start all members with --from-now-on if they have no state"
+    : 'with {"snapshot":null} if the program has no state';
+  return `answer snapshot-wanted with {"snapshot":STATE}, or ${alternative}`;
 }
 
 function formatMib(bytes: number): string {
