@@ -1,5 +1,7 @@
 /** Ports for tests that have to know them before somebody takes them. */
 
+import { removeRunMarkers } from "./state_home.ts";
+
 /** Below those that the system hands out by itself, so that nobody gets one by chance. */
 const FIRST_PORT = 20_000;
 const PORTS = 12_000;
@@ -17,7 +19,9 @@ export function freePort(): number {
   first ??= reserve();
   for (;;) {
     last = last % (OWN_PORTS - 1) + 1;
-    if (isFree(first + last)) return first + last;
+    if (!isFree(first + last)) continue;
+    removeRunMarkers(first + last);
+    return first + last;
   }
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A key-value store with replicas: each answers over HTTP, and goes on when others are killed.
 
-    store.py 127.0.0.1:8001 --manager 127.0.0.1:5678 --group store
+    store.py 127.0.0.1:8001 --manager 127.0.0.1:5678 --group store --bootstrap always
     store.py 127.0.0.1:8001 --machines machines.txt --name ada --data ada.data
 
     curl -X PUT -d blue http://127.0.0.1:8001/sky

@@ -1,7 +1,7 @@
 // A counter that goes on while its replicas are killed, and answers over HTTP:
 //
 //	go build -o counter counter.go mpcomm.go
-//	./counter 127.0.0.1:8080 --manager 127.0.0.1:5678 --group counter
+//	./counter 127.0.0.1:8080 --manager 127.0.0.1:5678 --group counter --bootstrap always
 //	curl -X POST "127.0.0.1:8080/add?by=2"
 //	curl 127.0.0.1:8080
 //

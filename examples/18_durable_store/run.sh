@@ -5,7 +5,7 @@
 dir=$(mktemp -d)
 trap 'kill_all; rm -r "$dir"' EXIT
 trap 'exit 1' INT TERM
-export XDG_STATE_HOME="$dir/.state"
+export XDG_STATE_HOME="$dir/.state" # Where members record that their group has run.
 export no_proxy=127.0.0.1 # For curl.
 
 # Waits until a file says something, five minutes at most.
@@ -22,8 +22,7 @@ until_says() {
 replica() {
   : >"$dir/$1.out"
   python3 ../14_store/store.py "127.0.0.1:$((port + $2))" \
-    --machines "$dir/machines.txt" --name "$1" --data "$dir/$1.data" --bootstrap "$bootstrap" \
-    >"$dir/$1.out" 2>&1 &
+    --machines "$dir/machines.txt" --name "$1" --data "$dir/$1.data" >"$dir/$1.out" 2>&1 &
   replicas="$replicas $!"
 }
 
@@ -44,7 +43,6 @@ create() {
 # Ports that are rarely in use: three for HTTP, and three for the members.
 port=$((10000 + $$ % 1000 * 10))
 printf '%s 127.0.0.1:%s\n' ada $((port + 4)) ben $((port + 5)) cem $((port + 6)) >"$dir/machines.txt"
-bootstrap=always
 replica ada 1
 replica ben 2
 replica cem 3
@@ -53,7 +51,6 @@ echo "Request 1 creates /sky at ada: $(create 1 blue request-1)"
 
 kill_all
 echo "All replicas were killed"
-bootstrap=never # From now on, empty directories would mean that the data is missing.
 replica ben 2
 replica cem 3
 for name in ben cem; do until_says 'Replicas: ben cem' "$dir/$name.out"; done

@@ -84,8 +84,8 @@ ioTest("docs/deployment.md lists each service with its settings file and variabl
     const [unit, file, ...variables] = Array.from(row.matchAll(/`([^`]+)`/g), ([, word]) => word);
     return { unit, file, variables: variables.toSorted() };
   });
-  // The text below the table has the variables of all units. The store's permission file sets the last.
-  const unlisted = ["MPCOMM_OPTIONS", "MPCOMM_SECRET_FILE", "MPCOMM_BOOTSTRAP"];
+  // The text below the table has the variables of all units. The store's one-time file sets the last.
+  const unlisted = ["MPCOMM_OPTIONS", "MPCOMM_SECRET_FILE", "MPCOMM_ONCE"];
   const expected = SERVICES.toSorted(([a], [b]) => a.localeCompare(b)).map(([name, text]) => ({
     unit: name.replace("@", "@NAME").replace(".service", ""),
     file: /^EnvironmentFile=-\/etc\/mpcomm\/(.+)$/m.exec(text)![1]!.replace("%i", "NAME"),
@@ -231,17 +231,22 @@ ioTest(
       await machine.do("ls", JOB_MEMORY);
     });
 
-    await t.step("the store starts empty only once, and then waits for its volume", async () => {
+    await t.step("the store starts empty only once, and then needs its data", async () => {
       const [unit, data] = ["mpcomm-store@a", "/var/lib/mpcomm/store-a"];
-      const permission = page.indexOf(said("echo MPCOMM_BOOTSTRAP"));
-      const lines = page.slice(permission - 2, permission + 2);
+      const start = page.indexOf(said("systemctl enable --now mpcomm-store@a"));
+      const lines = page.slice(start - 2, start + 1);
       await machine.do("sh", "-e", "-c", `cd /${BOUGHT}\n${lines.join("\n")}`);
       await machine.do("systemctl", "stop", unit);
       await machine.do("mv", data, `${data}.volume`);
       await startFails(unit);
-      await machine.says(unit, /store-a has no data: mount its volume/);
+      await machine.says(unit, /store-a has no data, but this member has run before/);
       await machine.do("mv", "-T", `${data}.volume`, data);
-      await machine.becomes(unit, "ActiveState", (state) => state === "active");
+      await machine.do("systemctl", "start", unit);
+      await machine.do("systemctl", "stop", unit);
+      const once = "/run/mpcomm-store-a.empty";
+      await machine.do("sh", "-c", `rm -r ${data}; echo MPCOMM_ONCE=--bootstrap=always > ${once}`);
+      await machine.do("systemctl", "start", unit);
+      await machine.do("test", "!", "-e", once);
       await machine.do("systemctl", "stop", unit);
       for (const each of STARTED) {
         assert.match(await machine.show(each, "RequiresMountsFor"), /\/var\/lib\/mpcomm\b/);

@@ -44,7 +44,10 @@ if (commandLines([...pages.values()].flat()).some(({ command }) => / lab\b/.test
 for (const [path, sections] of pages) {
   const folder = await Deno.makeTempDir();
   Deno.chdir(folder);
-  const place = { ...given, folder, prefix: [], open: openHere };
+  // Different pages start groups at the same addresses.
+  const env = { ...given.env, XDG_STATE_HOME: await Deno.makeTempDir() };
+  Deno.env.set("XDG_STATE_HOME", env.XDG_STATE_HOME);
+  const place = { ...given, env, folder, prefix: [], open: openHere };
   await using reader = new Reader(place, NOT_RUN);
   try {
     for (const section of sections) await reader.read(section);

@@ -30,8 +30,8 @@ export async function measurePrograms(
 ): Promise<Report> {
   const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
   const { host, port } = manager.address;
-  const commandOf = (name: string) =>
-    launch(["member", "--manager", `${host}:${port}`, "--group", "bench", "--name", name]);
+  const options = ["--manager", `${host}:${port}`, "--group", "bench", "--bootstrap", "always"];
+  const commandOf = (name: string) => launch(["member", ...options, "--name", name]);
   const [first, ...others] = MEMBERS.map(commandOf);
   const silent = others.map(({ command, args }) =>
     new Deno.Command(command, { args, stdin: "piped", stdout: "null" }).spawn()

@@ -28,7 +28,8 @@ export const command: Command<MemberAddOptions> = {
     "Adds a member to the roster of a group that runs with --data. A majority of the group must " +
     "be running.",
     "Start the new member before or after this command, with an empty directory and a file that " +
-    "lists it. It is a non-voter until it has caught up, and only then counts towards the majority.",
+    "lists it. It is a non-voter until it has caught up, and only then counts towards the majority. " +
+    "If it has been a member before, start it with --replace.",
   ],
   parser,
   examples: {

@@ -84,18 +84,18 @@ const parser = merge(
       ["--from-now-on"],
       "New members get only messages multicast after they join: for stateless programs",
     ),
-    bootstrap: defaulted(
+    bootstrap: maybe(
       "--bootstrap",
       word({ metavar: "WHEN", noun: "policy", keywords: ["always", "first", "never"] as const }),
-      "always",
       "When this member may start the group with an empty state: 'always', 'first' (unless the " +
-        "group is known to have run before) or 'never'. If it may not, it exits with an error. " +
-        "Use 'never' for a service with --data, after the group's first start",
+        "group is known to have run before) or 'never'. If it may not, it exits with an error " +
+        "(default: first, or always with --from-now-on)",
     ),
     replace: toggle(
       ["--replace"],
       "Declare an unreachable earlier process of this name dead, instead of waiting for it. If " +
-        "that process is alive, the group can split",
+        "that process is alive, the group can split. With --data: join with an empty directory, " +
+        "in place of this member's earlier disk",
     ),
     format: defaulted(
       "--format",
@@ -162,7 +162,7 @@ export const command: Command<MemberOptions> = {
     "Without --data, the group continues while more than half of its members can reach each other, or if the " +
     "others are proven dead. Otherwise it waits: mpcomm member status shows for whom, and mpcomm " +
     "member remove NAME declares a member dead. The state is in memory, and is lost if all " +
-    "members exit.",
+    "members exit. The group then starts again only with --bootstrap always.",
     "With --data, a message is delivered only when it is on the disks of a majority, and any " +
     "majority resumes by itself, also after all members have stopped. Each deliver event then has " +
     "a position, which grows for the life of the group. See docs/durable.md, and mpcomm member " +
@@ -178,8 +178,7 @@ export const command: Command<MemberOptions> = {
   examples: {
     "member --manager 127.0.0.1:5678 --group counter":
       "join or start the group counter, with JSON on stdin and stdout",
-    "member --machines machines.txt --name a --data db --bootstrap never":
-      "a durable group; omit --bootstrap at its first start",
+    "member --machines machines.txt --name a --data db": "a durable group",
     "member --machines machines.txt --name a --format msgpack":
       "with the members from a file, and binary messages",
   },
@@ -229,10 +228,5 @@ function checkDurable(options: MemberOptions): void {
   }
   if (options.fromNowOn) {
     throw new UsageError("--data keeps the group's state, so it can't be used with --from-now-on");
-  }
-  if (options.replace) {
-    throw new UsageError(
-      "--replace isn't needed with --data: a new disk takes over its name by itself",
-    );
   }
 }

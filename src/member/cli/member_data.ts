@@ -1,9 +1,12 @@
 /** Opens the directory of `mpcomm member --data`, and checks that it suits the other options. */
 
+import { statSync } from "node:fs";
+import { join } from "node:path";
 import { assert } from "../../base/assert.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { GroupSource } from "../../multicast/host/member_address.ts";
 import { DataDirectory } from "../host/storage/data_directory.ts";
+import { DATABASE_FILE } from "../host/storage/directory_contents.ts";
 import { claimDirectory } from "../host/storage/offline_directory.ts";
 import { MAX_ROSTER_SIZE } from "../protocol/durable/roster.ts";
 
@@ -11,11 +14,15 @@ export interface MemberData extends AsyncDisposable {
   readonly directory: DataDirectory;
 }
 
-/** @throws {UsageError} if the directory is damaged, or belongs to another member. */
+/**
+ * @param newDiskRefusal Why the directory must already have a group's data; null if it needn't.
+ * @throws {UsageError} if the directory lacks that data, is damaged, or belongs to another member.
+ */
 export async function openMemberData(
   path: string,
   name: string,
   source: GroupSource,
+  newDiskRefusal: string | null,
 ): Promise<MemberData> {
   assert(source.kind === "static", "--data needs --machines");
   if (source.members.length > MAX_ROSTER_SIZE) {
@@ -26,6 +33,12 @@ export async function openMemberData(
   }
   let directory: DataDirectory;
   try {
+    // Files in an empty mount point would be hidden by the volume, or prevent its mount.
+    if (
+      newDiskRefusal !== null && !statSync(join(path, DATABASE_FILE), { throwIfNoEntry: false })
+    ) {
+      throw new Error(newDiskRefusal);
+    }
     directory = DataDirectory.open(path);
   } catch (error) {
     throw inputError(error, "--data");
@@ -35,6 +48,11 @@ export async function openMemberData(
   if (refusal !== null) {
     await directory.close();
     throw new UsageError(`--data: ${path} ${refusal}`);
+  }
+  // A start that never joined a group may have left a database under the mount point.
+  if (!directory.state?.groupId && newDiskRefusal !== null) {
+    await directory.close();
+    throw new UsageError(`--data: ${newDiskRefusal}`);
   }
   return { directory, [Symbol.asyncDispose]: () => directory.close() };
 }

@@ -69,7 +69,7 @@ export class MemberNotices {
     if (origin !== "after-loss" || this.#stateKind === "none") return;
     this.#terminal.notice(
       "The group has run before, but its state is lost: starting with an empty state " +
-        "(--bootstrap first would refuse that)",
+        "because of --bootstrap always",
     );
   }
 

@@ -24,8 +24,8 @@ export const command: Command<MemberRecoverOptions> = {
     "the disks or more are lost: messages that the group delivered without this member are lost " +
     "for good.",
     "First stop all members, and find the most advanced directory with member inspect. " +
-    "Afterwards, start its member as usual, and the others with empty directories. Delete their " +
-    "old directories, because a majority of those would run the old group beside the new one.",
+    "Afterwards, start its member as usual, and the others with empty directories and " +
+    "--replace. Delete their old directories, because a majority of those would run the old group beside the new one.",
   ],
   parser,
   examples: {

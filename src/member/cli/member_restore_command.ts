@@ -21,8 +21,9 @@ export const command: Command<MemberRestoreOptions> = {
   usage: ["member restore FILE --data DIR"],
   description: [
     "Makes a new durable group from a backup. Restore it for one member only. Then start that " +
-    "member with DIR, and everybody else in its machines file with an empty directory. The new " +
-    "group may have any names and size, and can run beside the original at other addresses.",
+    "member with DIR, and everybody else in its machines file with an empty directory and " +
+    "--replace. The new group may have any names and size, and can run beside the original at " +
+    "other addresses.",
     "The entire backup is checked before DIR is touched, and the backup is left unchanged. With " +
     "--json, the command prints one event, ok.",
   ],

@@ -1,6 +1,7 @@
 /** Runs `mpcomm member`. */
 
 import { hostname } from "node:os";
+import { resolve } from "node:path";
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { AUTHENTICATOR_METRICS } from "../../cli/common_metrics.ts";
@@ -24,7 +25,7 @@ import { waitAtMost } from "../../os/pause.ts";
 import { ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";
-import type { BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
+import { type BootstrapPolicy, findNewDiskRefusal } from "../protocol/bootstrap_guard.ts";
 import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
 import { MemberNotices, type StateKind } from "./member_notices.ts";
 
@@ -34,7 +35,7 @@ interface CommonOptions extends SecretOptions, UdpOptions, ServiceOptions, Outpu
   readonly sequencer: string | undefined;
   readonly failureTimeoutMs: Millis;
   readonly fromNowOn: boolean;
-  readonly bootstrap: BootstrapPolicy;
+  readonly bootstrap: BootstrapPolicy | undefined;
   readonly replace: boolean;
   readonly format: "json" | "msgpack";
   readonly socket: string | undefined;
@@ -82,9 +83,17 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const groupSource = await loadGroupSource(options, name, terminal);
   checkSequencerName(options.sequencer, groupSource);
   const authenticator = await createAuthenticator(options, terminal);
-  await using data = options.data === undefined
+  const runMarker = createRunMarker(options, groupSource);
+  const startConditions = {
+    policy: options.bootstrap ?? (options.fromNowOn ? "always" : "first"),
+    hasRunBefore: runMarker.existed,
+    markerProblem: runMarker.problem,
+  };
+  const newDiskRefusal = options.data === undefined || options.replace
     ? null
-    : await (await import("./member_data.ts")).openMemberData(options.data, name, groupSource);
+    : findNewDiskRefusal(startConditions, resolve(options.data), runMarker.earlierDirectory);
+  await using data = options.data === undefined ? null : await (await import("./member_data.ts"))
+    .openMemberData(options.data, name, groupSource, newDiskRefusal);
   const notices = new MemberNotices(name, stateKindOf(options), terminal);
   serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
   serveMetrics(terminal, READINESS_METRICS, () => notices.isReady);
@@ -92,7 +101,6 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const streams = await openStreams(options.socket, signals.stop);
   if (streams === null) return signals.exitCode(0);
   notices.setPhase("joining");
-  const runMarker = createRunMarker(options, groupSource, terminal);
   const { listen } = options;
   const member = await ProgramMember.open({
     name,
@@ -110,17 +118,14 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     replace: options.replace,
     keepsLog: !options.fromNowOn,
     directory: data?.directory,
-    bootstrap: options.bootstrap,
-    hasRunBefore: runMarker.existed,
+    startConditions,
+    writeMarker: () => runMarker.write(),
     ...streams,
     stop: signals.stop,
     onListening: (address) =>
       warnAboutAddress(address, { name, group: groupSource, listen }, terminal),
     onStart: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.stats),
-    onEvent(event) {
-      if (event.event === "view") runMarker.write();
-      notices.report(event);
-    },
+    onEvent: (event) => notices.report(event),
     onBootstrap: (start) => notices.reportBootstrap(start),
     onPhase: (phase) => notices.setPhase(phase),
     onLag: (isFarBehind) => notices.setFarBehind(isFarBehind),
@@ -179,13 +184,17 @@ function checkSequencerName(sequencer: string | undefined, groupSource: GroupSou
 function createRunMarker(
   options: MemberOptions,
   groupSource: GroupSource,
-  terminal: Terminal,
 ): RunMarker {
   const address = groupSource.kind === "manager"
     ? groupSource.manager
     : groupSource.members.find(({ name }) => name === options.name)!.address;
-  return new RunMarker(
-    { group: options.group ?? null, name: options.name ?? null, address: formatAddress(address) },
-    (reason) => terminal.warn(reason),
-  );
+  // A path such as /dev/fd/63 stands for another file in each command.
+  const hasFile = "members" in options && !options.members.startsWith("/dev/fd/");
+  return new RunMarker({
+    group: options.group ?? null,
+    name: options.name ?? null,
+    address: formatAddress(address),
+    machines: hasFile ? resolve(options.members) : undefined,
+    directory: options.data && resolve(options.data),
+  });
 }

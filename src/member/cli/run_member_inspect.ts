@@ -106,8 +106,8 @@ function describeInspection(path: string, inspection: Inspection): string[] {
       if (inspection.damage === UNFINISHED_RESTORE_DAMAGE) return [`${path}: ${inspection.damage}`];
       return [
         `${path} is damaged: ${inspection.damage}`,
-        "Move it aside, and start its member with an empty directory. If the intact directories " +
-        "are no majority, run mpcomm member recover on the most advanced of them.",
+        "Move it aside, and start its member with an empty directory and --replace. If the intact " +
+        "directories are no majority, run mpcomm member recover on the most advanced of them.",
       ];
     case "intact":
       return [

@@ -101,6 +101,6 @@ function describeNextSteps(name: string, others: readonly string[]): string[] {
   return [
     start,
     `Then move the old data of ${nameList(others, Infinity)} aside, and start each with an empty ` +
-    "directory. Run mpcomm member remove NAME for a member that won't return.",
+    "directory and --replace. Run mpcomm member remove NAME for a member that won't return.",
   ];
 }

@@ -15,7 +15,7 @@ import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_g
 import { waitAtMost } from "../../os/pause.ts";
 import { AppliedPosition } from "../protocol/applied_position.ts";
 import { Backpressure } from "../protocol/backpressure.ts";
-import { BootstrapGuard, type BootstrapPolicy } from "../protocol/bootstrap_guard.ts";
+import { BootstrapGuard, type StartConditions } from "../protocol/bootstrap_guard.ts";
 import { type CallListener, MAX_CALL_AGE } from "../protocol/call_stamps.ts";
 import type { DurableProgram } from "../protocol/durable/program_feed.ts";
 import type { ReplicaDivergence, ReplicaVerdict } from "../protocol/durable/replica_verdicts.ts";
@@ -71,14 +71,9 @@ export interface ProgramMemberOptions extends
   readonly keepsLog: boolean;
   /** Makes the group durable, which requires a members file. The caller closes the directory. */
   readonly directory?: DataDirectory | undefined;
-  /** @default {"always"} */
-  readonly bootstrap?: BootstrapPolicy;
-  /**
-   * Whether this member is known to have been in the group in an earlier run.
-   *
-   * @default {false}
-   */
-  readonly hasRunBefore?: boolean;
+  readonly startConditions: StartConditions;
+  /** Durably records that this member is in the group. Returns the problem if that fails. */
+  readonly writeMarker?: () => string | undefined;
   /** See `ProgramGroupOptions`. */
   readonly logBytes?: number;
   /**
@@ -141,6 +136,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     failAndLeave: (reason) => this.#failAndLeave(reason),
   }, () => this.#host?.act(() => {}));
   readonly #applied: AppliedPosition | undefined;
+  #needsMarker = true;
   #deliveredPosition = 0;
   #readCount = 0;
   #readableCount = 0;
@@ -199,9 +195,10 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     }, this.#applied);
     this.#backpressure = new Backpressure(this.#output.backlog);
     this.#bootstrapGuard = new BootstrapGuard({
-      policy: options.bootstrap ?? "always",
-      hasRunBefore: options.hasRunBefore ?? false,
-      isDurable: options.directory !== undefined,
+      ...options.startConditions,
+      // A manager also knows whether the group has run.
+      ...options.group.kind === "manager" && { markerProblem: undefined },
+      directory: options.directory?.path,
       onEmptyStart: (origin) => {
         this.#readiness.stateOrigin = origin;
         options.onBootstrap?.(origin);
@@ -350,7 +347,9 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
   onEvent(event: NamedGroupEvent): void {
     switch (event.type) {
       case "bootstrap":
-        return this.#applyBootstrapPolicy();
+        return this.#refuseBootstrap(
+          this.#bootstrapGuard.handleBootstrap(this.#host!.hasGroupExisted),
+        );
       case "failed":
         this.isFailurePermanent ||= event.isPermanent === true;
         return this.#abort(event.reason);
@@ -358,6 +357,7 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
         if (event.isNameTaken) return this.#abort(event.reason);
         return this.#events.emit({ event: "warning", reason: event.reason });
       case "view": // The program gets `view` before `ready`.
+        this.#writeMarker();
         this.#events.reportMembership(event);
         return this.#readiness.handleEvent(event, true);
       case "waiting":
@@ -415,7 +415,16 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       signal: this.#openController.signal,
       makeGroup: (context, network, now) =>
         new ProgramGroup(
-          { ...context, order, sequencer, failureTimeoutMs, keepsLog, logBytes, codec: stateCodec },
+          {
+            ...context,
+            order,
+            sequencer,
+            failureTimeoutMs,
+            keepsLog,
+            logBytes,
+            codec: stateCodec,
+            mayBootstrap: () => this.#mayBootstrap(),
+          },
           this,
           network,
           now,
@@ -444,7 +453,11 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
       onListening: (address) => this.#handleListening(address),
       onStart: (host) =>
         this.#handleStart(host, new FileSnapshots(host, new SnapshotExchange(directory, host))),
-      onTurn: (durableGroup) => this.#endTurn(durableGroup),
+      onTurn: (durableGroup) => {
+        // A disk counts from its first view with members, long before its program may get a view.
+        if (directory.state?.view?.members.length) this.#writeMarker();
+        this.#endTurn(durableGroup);
+      },
     });
   }
 
@@ -524,14 +537,29 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     return this.#host.group.leaveFailure;
   }
 
-  /**
-   * Applies the bootstrap policy when this member is about to start the group with an empty state.
-   */
-  #applyBootstrapPolicy(): void {
-    const refusal = this.#bootstrapGuard.handleBootstrap(this.#host!.hasGroupExisted);
+  #mayBootstrap(): boolean {
+    const refusal = this.#bootstrapGuard.findRefusal(this.#host!.hasGroupExisted);
+    this.#refuseBootstrap(refusal);
+    return refusal === null;
+  }
+
+  #refuseBootstrap(refusal: string | null): void {
     if (refusal === null) return;
-    this.#host!.act((group) => group.refuseBootstrap());
+    const { hasRunBefore } = this.#options.startConditions;
+    this.#host!.act((group) => group.refuseBootstrap(hasRunBefore));
     this.#abort(refusal);
+  }
+
+  /** Must be called before the program gets anything that an empty start would lose. */
+  #writeMarker(): void {
+    if (!this.#needsMarker || this.#host!.group.hasLeft) return;
+    this.#needsMarker = false;
+    const { startConditions: { policy, hasRunBefore, markerProblem }, writeMarker } = this.#options;
+    const problem = writeMarker?.();
+    if (problem === undefined || hasRunBefore) return;
+    // A problem that every start finds makes `first` refuse. One that comes and goes doesn't.
+    if (policy === "first" && markerProblem === undefined) this.#refuseBootstrap(problem);
+    else if (this.#options.keepsLog) this.#events.warn(problem);
   }
 
   /** Updates readiness and backpressure, which both depend on the program's backlog. */

@@ -124,7 +124,7 @@ export class ProgramGroup extends NamedGroup {
   readonly #queue: ProgramQueue;
   /** The `programSeq` of the latest message passed to `multicast`. */
   #lastMulticastProgramSeq = 0;
-  #hasRefusedBootstrap = false;
+  #isViewHidden = false;
   /** Whether this member has joined in the current view, and hasn't said that it has the state. */
   #isCopyUnconfirmed = false;
 
@@ -231,7 +231,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override get view(): View | null {
-    return this.#hasRefusedBootstrap ? null : super.view;
+    return this.#isViewHidden ? null : super.view;
   }
 
   override get stats(): GroupStats {
@@ -308,11 +308,12 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /**
-   * Handles the `bootstrap` event by stopping the member. The member doesn't count as having been
-   * in the view, so the manager doesn't record that the group has run.
+   * Handles the `bootstrap` event by stopping the member. The manager learns from a view that the
+   * group has run, so the view is hidden unless this member has run before. A manager that has lost
+   * its state can then tell the members that have no marker.
    */
-  refuseBootstrap(): void {
-    this.#hasRefusedBootstrap = true;
+  refuseBootstrap(hasRunBefore = false): void {
+    this.#isViewHidden = !hasRunBefore;
     this.abandon();
   }
 

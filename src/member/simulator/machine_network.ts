@@ -53,7 +53,7 @@ export class Machine {
    */
   readonly site: ProcessId;
   ip: string;
-  /** The names of the members that have left a run marker on the machine's disk. */
+  /** The keys of the run markers on the machine's disk. */
   readonly runMarkers = new Set<string>();
   /** When the machine's link will have sent all queued bulk datagrams. */
   linkBusyUntil: Millis = 0;

@@ -83,7 +83,7 @@ export const MEMBER_LOAD_KNOBS = {
   bootstrap: setting(
     "--bootstrap",
     oneOf({ metavar: "WHEN", noun: "bootstrap policy", keywords: ["always", "first", "never"] }),
-    "always",
+    "first",
     "When a member may start the group with empty state: always, first or never; after a " +
       "refusal, members are started with always",
   ),

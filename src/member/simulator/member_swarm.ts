@@ -64,7 +64,7 @@ type Profile = typeof PROFILES[number][0];
  */
 export function drawMemberRun(seed: number): MemberSimulationOptions {
   const random = new Random([seed, LONG_RUN_STREAM]);
-  const bootstrap = random.chance(0.85) ? "always" : random.chance(0.85) ? "first" : "never";
+  const bootstrap = random.chance(0.5) ? "always" : random.chance(0.95) ? "first" : "never";
   const run = random.chance(LONG_RUN_SHARE)
     ? drawLongRun(seed, random)
     : random.chance(PAIR_RUN_SHARE)

@@ -91,6 +91,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
   readonly #allocator = new BumpAllocator();
   readonly #listId: number;
   readonly #existence: GroupExistence;
+  readonly #hasRunBefore: boolean;
   readonly #bootstrapGuard: BootstrapGuard;
   /** Null until the first list of contacts has arrived. */
   #group: ProgramGroup | null = null;
@@ -151,6 +152,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       machine: machine.number,
       listed: listedNames,
     });
+    this.#hasRunBefore = this.#markerKeys.some((key) => machine.runMarkers.has(key));
     this.#bootstrapGuard = this.#makeBootstrapGuard();
     this.#listId = hashMemberList(listedNames ?? []);
     this.#existence = new GroupExistence({
@@ -333,14 +335,14 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
    */
   recordView(): void {
     const { view } = this.#group!;
-    if (!this.#hasUnrecordedView || view === null) return;
+    if (!this.#hasUnrecordedView || view === null || this.hasRefusedBootstrap) return;
     this.#hasUnrecordedView = false;
     const members = view.members.map(toProcessNumber);
     const joiners = view.joiners.map((position) => members[position]!);
     const { group, number } = view;
     this.lastView = view;
     this.#world.record({ event: "view", process: this.number, group, number, members, joiners });
-    this.machine.runMarkers.add(this.name);
+    for (const key of this.#markerKeys) this.machine.runMarkers.add(key);
     this.#launchOptions.onView(this, view);
   }
 
@@ -373,9 +375,26 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
     this.after(LEAVE_POLL_INTERVAL_MS, () => this.#pollLeave(deadline));
   }
 
+  /** See `RunMarker`. With a manager, a machine's members all have the same address in their keys. */
+  get #markerKeys(): string[] {
+    return [this.name, this.file === null ? "manager" : formatAddress(this.contact)];
+  }
+
+  #mayBootstrap(): boolean {
+    const refusal = this.#bootstrapGuard.findRefusal(this.#existence.hasExisted);
+    if (refusal !== null) this.#decideBootstrap(refusal);
+    return refusal === null;
+  }
+
   #handleBootstrap(): void {
+    if (this.file !== null && this.#bootstrapGuard.findRefusal(false) !== null) {
+      this.#world.reportDefect(`${this.name}#${this.number} voted for a start that it refuses`);
+    }
+    this.#decideBootstrap(this.#bootstrapGuard.handleBootstrap(this.#existence.hasExisted));
+  }
+
+  #decideBootstrap(refusal: string | null): void {
     const process = this.number;
-    const refusal = this.#bootstrapGuard.handleBootstrap(this.#existence.hasExisted);
     this.hasRefusedBootstrap = refusal !== null;
     const { bootstrap: policy } = this.#launchOptions;
     this.#world.record({
@@ -388,19 +407,18 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
       return this.#world.record({ event: "bootstrap", process, listedAt: this.#listedAt });
     }
     this.#failureReason = refusal;
-    this.#group!.refuseBootstrap();
+    this.#group!.refuseBootstrap(this.#hasRunBefore);
     this.program.pipe.readiness.leave();
   }
 
   #makeBootstrapGuard(): BootstrapGuard {
-    const hasRunBefore = this.machine.runMarkers.has(this.name);
+    const hasRunBefore = this.#hasRunBefore;
     if (hasRunBefore) {
       this.#world.record({ event: "earlier-run", process: this.number, source: "run marker" });
     }
     return new BootstrapGuard({
       policy: this.#launchOptions.bootstrap,
       hasRunBefore,
-      isDurable: false,
       onEmptyStart: (origin) => this.program.pipe.readiness.stateOrigin = origin,
     });
   }
@@ -453,6 +471,7 @@ export class SimulatedMember extends SimulatedHost implements MemberProcess {
           ? { limits: { ...pathHints.limits, ...RELEASED_LIMITS } }
           : pathHints,
         isWatched: (member) => this.liveness.isWatched(member),
+        mayBootstrap: () => this.#mayBootstrap(),
         random: randomStream(options, PROTOCOL_STREAM, this.number),
         codec: stateCodec,
         keepsLog: true,

@@ -72,7 +72,7 @@ ioTest("a restore at every member starts no group, until the others are emptied"
   }
   await crash(b);
   Deno.removeSync(group.directory("b"), { recursive: true });
-  const empty = group.start("b");
+  const empty = group.start("b", ["--replace"]);
   await untilView(a, "ab");
   await put(a, "new");
   await untilDelivered(empty, "new");

@@ -24,7 +24,7 @@ ioTest("a copy or an empty directory replaces a voter only once that has stopped
   Deno.writeTextFileSync(file, Deno.readTextFileSync(group.file).replace(/^a .*/, `a ${address}`));
   await using elsewhere = new Members(["--machines", file, ...PATIENT]);
   for (const directory of ["copy", "copy", "empty"]) {
-    const duplicate = elsewhere.start("a", ["--data", group.directory(directory)]);
+    const duplicate = elsewhere.start("a", ["--data", group.directory(directory), "--replace"]);
     assert.equal((await duplicate.end()).code, 2);
     assert.match(String(duplicate.events("error")[0].reason), /a is already running at/);
   }

@@ -23,7 +23,7 @@ ioTest(
     Deno.renameSync(group.directory("b"), `${group.folder}/old`);
 
     // Together b and c would be a majority that lacks the message.
-    const [newB, newC] = [group.start("b"), group.start("c")];
+    const [newB, newC] = [group.start("b", ["--replace"]), group.start("c")];
     assert.deepEqual((await newC.event("waiting")).for, ["a", "b"]);
     assert.deepEqual(newC.events("view"), []);
     await newB.event("waiting");
@@ -105,7 +105,7 @@ ioTest("a new disk gets the snapshot and the rest of a pruned log, in a closed g
     }
   }
   await put(a, "last");
-  const newC = group.start("c", words);
+  const newC = group.start("c", [...words, "--replace"]);
   await untilDelivered(newC, "last");
   const { file, position } = await newC.event("restore");
   assert.deepEqual(Deno.readFileSync(file as string), state);

@@ -106,7 +106,7 @@ ioTest("a group that has lost half of its disks goes on from the most advanced o
   assert.deepEqual(delivered(outdated), []);
 
   Deno.removeSync(group.directory("b"), { recursive: true });
-  const [b, c] = [group.start("b"), group.start("c")];
+  const [b, c] = [group.start("b", ["--replace"]), group.start("c", ["--replace"])];
   await Promise.all([a, b, c].map((member) => untilView(member, "abc")));
   await crash(a);
   await put(b, "four");
@@ -148,7 +148,7 @@ ioTest("a backup of one member restores the group", async () => {
   assert.equal(code, 0);
   assert.match(stdout, /Start b as usual.*\nThen move the old data of a aside,/);
   await group.startView("b");
-  await untilDelivered(group.start("a"), "one");
+  await untilDelivered(group.start("a", ["--replace"]), "one");
 });
 
 ioTest("an inspection and an unconfirmed recovery change nothing", async () => {

@@ -37,6 +37,10 @@ ioTest("a member is added as a non-voter, votes once it runs, and can be removed
   assert.equal((await a.end()).code, 2);
   await untilView(b, "bc");
   assertRefused(await operator.run("remove", ["a", "--yes"]), 1, /no member called a/);
+
+  assert.equal((await operator.run("add", ["a", lineA.split(" ")[1]])).code, 0);
+  Deno.removeSync(group.directory("a"), { recursive: true });
+  await untilDelivered(group.start("a", ["--replace"]), "one");
 });
 
 ioTest(

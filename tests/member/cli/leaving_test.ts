@@ -106,7 +106,7 @@ func main() {
 	start, err := group.WaitReady()
 	fmt.Println(start, err, group.IsReady())
 	fmt.Println(group.Leave(), group.IsReady())
-	group, _ = Join(nothing{}, "--members", "one.txt", "--name", "a", "--bootstrap", "first")
+	group, _ = Join(nothing{}, "--members", "one.txt", "--name", "a")
 	_, err = group.WaitReady()
 	fmt.Println(err == group.Leave(), err)
 }

@@ -8,6 +8,7 @@ import {
   runToEnd,
   type StartOptions,
 } from "../../cli/processes.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 import { poll } from "../../waiter.ts";
 
 /** A member's row in the event of `member status`. */
@@ -34,6 +35,7 @@ export interface Status {
 /** The processes of one test, which are killed at its end. */
 export class Members implements AsyncDisposable {
   readonly #started: RunningProcess[] = [];
+  readonly #stateHome = new TemporaryFolder();
   #group: readonly string[];
   #isOver = false;
 
@@ -54,7 +56,8 @@ export class Members implements AsyncDisposable {
   /** Starts a member whose program sends nothing by itself. */
   start(name: string, words: readonly string[] = [], options: StartOptions = {}): RunningProcess {
     const args = ["member", ...this.#group, "--name", name, ...words];
-    const member = RunningProcess.start(args, options);
+    const env = { XDG_STATE_HOME: `${this.#stateHome}`, ...options.env };
+    const member = RunningProcess.start(args, { ...options, env });
     this.#started.push(member);
     return member;
   }
@@ -89,6 +92,7 @@ export class Members implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.#started.map(crash));
+    this.#stateHome[Symbol.dispose]();
   }
 }
 

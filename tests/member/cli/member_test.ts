@@ -15,7 +15,8 @@ testWith("Unix sockets")(
     await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
     const at = String((await manager.event("listening")).address);
     const path = `${folder}/socket`;
-    await using member = startHere(["member", "--manager", at, "--group", "g", "--socket", path]);
+    const words = ["member", "--manager", at, "--group", "g", "--socket", path];
+    await using member = startHere(words, { XDG_STATE_HOME: `${folder}` });
     const program = await poll(
       `socket at ${path}`,
       () => Deno.connect({ transport: "unix", path }).catch(() => null),
@@ -47,7 +48,9 @@ testWith("Unix sockets")(
     using folder = new TemporaryFolder();
     const path = `${folder}/socket`;
     const words = ["--listen", `127.0.0.1:${port}`, "--socket", path, ...OPEN];
-    await using _member = startHere(["member", "--manager", at, "--group", "g", ...words]);
+    await using _member = startHere(["member", "--manager", at, "--group", "g", ...words], {
+      XDG_STATE_HOME: `${folder}`,
+    });
     const program = await poll(
       `socket at ${path}`,
       () => Deno.connect({ transport: "unix", path }).catch(() => null),

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { ProgramFolder, quoteForShell } from "../../app/cli/program_folder.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { type Ending, Program, RunningProcess } from "../../cli/processes.ts";
+import { removeRunMarkers } from "../../state_home.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 
 /** Where the store is. */
@@ -154,6 +155,7 @@ export class Stores implements AsyncDisposable {
   static async startManaged(count: number, ...options: string[]): Promise<Stores> {
     const manager = RunningProcess.start(["manager", "--listen", "127.0.0.1:0", "--json"]);
     const { address } = await manager.event("listening");
+    removeRunMarkers(String(address).split(":")[1]!);
     const words = ["--manager", address as string, "--group", "store", ...options];
     return await Stores.#start(count, await ProgramFolder.create(), manager, words);
   }

@@ -3,6 +3,7 @@
  */
 
 import assert from "node:assert/strict";
+import type { BootstrapPolicy } from "../../../src/member/protocol/bootstrap_guard.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -39,16 +40,18 @@ async function failureOf(program: TestProgram): Promise<string> {
 
 ioTest("ready distinguishes a first start, joining, and a start after total loss", async () => {
   await withManager(async (group) => {
-    await using refusing = await TestProgram.start({ name: "a", group, bootstrap: "never" });
+    const start = (name: string, policy: BootstrapPolicy) =>
+      TestProgram.start({ name, group, startConditions: { policy, hasRunBefore: false } });
+    await using refusing = await start("a", "never");
     assert.match(await failureOf(refusing), /^the group isn't running/); // That is no start.
-    await using a = await TestProgram.start({ name: "a", group, bootstrap: "first" });
+    await using a = await start("a", "first");
     await untilReady(a);
-    await using b = await TestProgram.start({ name: "b", group, bootstrap: "never" });
+    await using b = await start("b", "never");
     await untilReady(b);
     await b.member.close();
     await a.member.close();
     assert.equal(a.phase, "leaving");
-    await using c = await TestProgram.start({ name: "c", group }); // Only the manager knows.
+    await using c = await start("c", "always"); // Only the manager knows.
     await untilReady(c);
     const starts = [a, b, c].map((program) => program.of("ready").map(({ start }) => start));
     assert.deepEqual(starts, [["first"], ["joined"], ["after-loss"]]);
@@ -59,11 +62,33 @@ ioTest("a member that may not start empty fails before anything is delivered", a
   for (const [bootstrap, hasRunBefore] of [["never", false], ["first", true]] as const) {
     const members = [{ name: "a", address: { host: "127.0.0.1", port: freePort() } }];
     const group = { kind: "static", members } as const;
-    await using a = await TestProgram.start({ name: "a", group, bootstrap, hasRunBefore });
+    const startConditions = { policy: bootstrap, hasRunBefore };
+    await using a = await TestProgram.start({ name: "a", group, startConditions });
     a.say({ multicast: "too early" });
     assert.match(await failureOf(a), new RegExp(`--bootstrap ${bootstrap} forbids`));
     assert.deepEqual(a.events.map(({ event }) => event), ["listening", "error"]);
   }
+});
+
+ioTest("a refusal by a member with a marker tells a manager that has lost its state", async () => {
+  await withManager(async (group) => {
+    const startConditions = { policy: "first", hasRunBefore: true } as const;
+    await using marked = await TestProgram.start({ name: "a", group, startConditions });
+    assert.match(await failureOf(marked), /^the group has run before/);
+    await using fresh = await TestProgram.start({ name: "b", group });
+    assert.match(await failureOf(fresh), /^the group has run before/);
+  });
+});
+
+ioTest("a member whose marker can't be written fails before anything is delivered", async () => {
+  await withManager(async (group) => {
+    await using a = await TestProgram.start({ name: "a", group, writeMarker: () => "disk full" });
+    a.say({ multicast: "too early" });
+    assert.equal(await failureOf(a), "disk full");
+    assert.deepEqual(a.events.map(({ event }) => event), ["listening", "error"]);
+    await using second = await TestProgram.start({ name: "a", group });
+    await untilReady(second);
+  });
 });
 
 ioTest(

@@ -39,6 +39,7 @@ export class TestProgram implements AsyncDisposable {
       order: "lamport",
       failureTimeoutMs: 2000,
       keepsLog: true,
+      startConditions: { policy: "first", hasRunBefore: false },
       format,
       title: "test",
       input: program.input,

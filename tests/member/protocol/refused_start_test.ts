@@ -13,7 +13,6 @@ function watchEmptyStarts({ group, self }: VirtualProgram) {
   const guard = new BootstrapGuard({
     policy: "always",
     hasRunBefore: true,
-    isDurable: false,
     onEmptyStart: (origin) => origins.push(origin),
   });
   const existence = new GroupExistence({
@@ -67,8 +66,16 @@ Deno.test("after a refused start, a joiner reports the loss once another process
   assert.deepEqual(origins, ["after-loss"]);
 });
 
-Deno.test("with a members file, a creator that refuses doesn't stop the others", () => {
-  const world = new VirtualPrograms({ names: ["a", "b", "c"] });
-  world.start("a").refusesBootstrap = true;
-  begin(world, "b", "c");
-});
+for (const name of "abc") {
+  Deno.test(`with a members file, no group starts while ${name} refuses`, () => {
+    const world = new VirtualPrograms({ names: ["a", "b", "c"] });
+    const refusing = world.start(name);
+    refusing.refusesBootstrap = true;
+    const others = [..."abc"].filter((other) => other !== name).map((other) => world.start(other));
+    assert.ok(world.runUntil(() => refusing.group.hasLeft));
+    world.run(10_000);
+    assert.ok(others.every(({ events }) => events.every(({ type }) => type !== "view")));
+    const agreeing = world.start(name);
+    assert.ok(world.runUntil(() => areTogether(agreeing, ...others)));
+  });
+}

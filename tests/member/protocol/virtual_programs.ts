@@ -92,7 +92,16 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
       self,
       (place, network, now) =>
         new ProgramGroup(
-          { ...place, codec: stateCodec, keepsLog: true, ...settings },
+          {
+            ...place,
+            codec: stateCodec,
+            keepsLog: true,
+            mayBootstrap: () => {
+              if (this.refusesBootstrap) this.group.refuseBootstrap();
+              return !this.refusesBootstrap;
+            },
+            ...settings,
+          },
           program,
           network,
           now,

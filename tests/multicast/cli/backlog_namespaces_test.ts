@@ -155,7 +155,7 @@ async function runMembers(faults: readonly Fault[], { isDurable = false } = {}):
   const members = machines.all.map((machine, i) => {
     const data = isDurable ? ["--data", `${programs.folder}/${i}`] : [];
     const words = ["member", "--machines", file, "--name", NAMES[i], ...data, ...FAILURE_TIMEOUT];
-    return programs.runProcess(words, machine);
+    return programs.runProcess([...words, "--bootstrap", "always"], machine);
   });
   await Promise.all(members.map((member) => untilView(member, NAMES.slice(0, members.length))));
   const countViews = () => members.map((member) => member.events("view").length);

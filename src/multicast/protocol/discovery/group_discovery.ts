@@ -275,13 +275,22 @@ export class GroupDiscovery {
     this.#bootstrap.recordJoiner(self, lastView, this.#options.isAddressForwarded ?? false);
     const members = this.#chooseInitialMembers(joiners, now);
     if (members === null) this.#vote.withdraw();
+    else if (lastView === 0 && this.#vetoesEmptyStart()) return;
     const groupNumber = members && this.#vote.propose(joiners, lastView, now);
     if (members === null || groupNumber === null) return this.#reportWaiting(now);
     this.#createGroup(groupNumber, members, now);
-    // If its only member has refused to start it, the group never runs. Joiners that heard of it
-    // would report a lost state, even if they then find the old group.
-    if (members.length === 1 && this.#context.isAbandoned()) return;
+    // If its creator has refused to start it, the group never runs. Joiners that heard of it would
+    // report a lost state, even if they then find the old group.
+    if (this.#context.isAbandoned()) return;
     this.membership.sendMemberList(joiners);
+  }
+
+  /**
+   * A refusal after the vote would leave the other members of the first view running. With a manager,
+   * nobody has a veto, because the first process to arrive creates the group alone.
+   */
+  #vetoesEmptyStart(): boolean {
+    return this.#options.kind === "static" && this.#options.mayBootstrap?.() === false;
   }
 
   /** Returns the members of the first view if this process should propose a group; otherwise null. */
@@ -316,6 +325,11 @@ export class GroupDiscovery {
     // Once the manager no longer lists the creator, this process counts it as gone.
     if (!this.#bootstrap.isListed(creator, now)) return;
     if (this.policy.awaitedByNonMember(members).names.length > 0) return;
+    const isEmptyStart = message.view === 0 && this.policy.lastViewNumber() === 0;
+    // A late proposal may be meant for an earlier process at this address.
+    if (isEmptyStart && positionOf(this.#group.self, members) !== -1) {
+      if (this.#vetoesEmptyStart()) return;
+    }
     if (this.#vote.accept(message, this.policy.lastViewNumber())) this.policy.recordVote(creator);
   }
 

@@ -44,6 +44,11 @@ export interface NamedGroupOptions
   readonly pathHints?: PathHints;
   /** Whether the host could detect a prospective member's exit. By default, nothing waits for that. */
   readonly isWatched?: (member: Member) => boolean;
+  /**
+   * Asked before a process with a members file proposes or accepts a group with an empty state. By
+   * default, it agrees.
+   */
+  readonly mayBootstrap?: () => boolean;
   /** A joiner that receives no segment of the state for this long looks for another group. */
   readonly stateTimeoutMs: Millis;
   /** The maximum number of messages that may wait to be multicast. */
