@@ -62,6 +62,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "read-index": "read index",
   "positions": "position monotonicity",
   "disk-use": "bounded disk use",
+  "readiness": "accurate readiness",
   "failover": "prompt failover",
   "rollback": "preservation of commits after a rollback",
 

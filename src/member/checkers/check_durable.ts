@@ -15,6 +15,7 @@ import { BackpressureChecker } from "./backpressure.ts";
 import type { MemberViolation } from "./check_members.ts";
 import { LeaveTimeoutChecker } from "./leave_timeout.ts";
 import { LinearizabilityChecker } from "./linearizability.ts";
+import { FinalSnapshotChecker, OutvotedChecker } from "./program_state.ts";
 
 /** A place in the group's one sequence of messages. */
 interface Slot {
@@ -43,6 +44,8 @@ export function checkDurable(history: DurableHistory): MemberViolation[] {
     new BackpressureChecker(),
     new LeaveTimeoutChecker(),
     new LinearizabilityChecker(),
+    new FinalSnapshotChecker(),
+    new OutvotedChecker(),
   ];
   const group = { processes: labels.map((label) => ({ label })) };
   for (const event of history) {

@@ -54,6 +54,12 @@ function describeEvent(event: DurableEvent, labels: readonly string[]): string {
       return event.backlog === "member" ? "falls behind with its input" : describePipeEvent(event);
     case "leaving":
       return "is asked to leave";
+    case "left-unsaved":
+      return `has no snapshot of its last ${event.count} messages`;
+    case "outvoted":
+      return "finds that a majority has other values";
+    case "no-longer-outvoted":
+      return "no longer differs from a majority";
     case "leave-polled":
       return "gives up its graceful leave";
     case "ended":

@@ -25,8 +25,9 @@ export const command: Command<MemberBackupOptions> = {
   usage: ["member backup FILE --machines FILE"],
   description: [
     "Saves the data of a running durable group in one file, with every message that was " +
-    "delivered before the command started. It must reach a majority of the members over TCP. " +
-    "member restore makes a new group from the file.",
+    "delivered before the command started. A member first stores a snapshot, so that a restored " +
+    "group doesn't apply those messages again. The command must reach a majority of the members " +
+    "over TCP. member restore makes a new group from the file.",
     "FILE appears only when it is complete and on disk, and only you can read it. It replaces an " +
     "earlier backup of that name. With --json, the command prints one event, ok.",
   ],

@@ -91,7 +91,7 @@ export async function runMemberRestore(
     const lines = [
       `Restored ${file} to ${data} (${describeContents(result)})`,
       `This is a new group. Start one member with --data ${data}, and everybody else in its ` +
-      "machines file with an empty directory: don't restore for them.",
+      "machines file with an empty directory and --replace: don't restore for them.",
     ];
     terminal.print(lines.map(escapeControls).join("\n"));
     return EXIT_SUCCESS;
@@ -103,7 +103,10 @@ export async function runMemberRestore(
   }
 }
 
-/** Tries the members of a quorum in the order of the members file, until one has served a backup. */
+/**
+ * Tries the members of a quorum in the order of the members file, until one has served a backup.
+ * One whose program gives no snapshot comes after the others, and one that has diverged comes last.
+ */
 async function downloadFromGroup(
   client: GroupAdminClient,
   writer: BackupWriter,
@@ -112,6 +115,7 @@ async function downloadFromGroup(
 ): Promise<BackupSummary & { readonly from: string }> {
   const viewTimeoutMs = VIEW_TIMEOUT_FACTOR * options.timeoutMs;
   const failedNames = new Set<string>();
+  const namesWithoutSnapshot = new Set<string>();
   let deadline = performance.now() + viewTimeoutMs;
   // Every survey gives a valid bound. Keeping the lowest lets a busy group's commits reach it.
   let minPosition = Infinity;
@@ -127,11 +131,26 @@ async function downloadFromGroup(
     }
     minPosition = Math.min(minPosition, quorum.position);
     const candidates = quorum.members.filter(({ name }) => !failedNames.has(name));
-    const member = candidates.find(({ name }) => !hasDiverged(name, survey)) ?? candidates[0];
+    const rank = (name: string) =>
+      2 * Number(hasDiverged(name, survey)) + Number(namesWithoutSnapshot.has(name));
+    const [member] = candidates.sort((a, b) => rank(a.name) - rank(b.name));
     if (member === undefined) throw new Error("No member could serve the backup");
     try {
-      const summary = await downloadBackup(member, minPosition, writer, options);
-      if (summary !== null) {
+      const mayReplay = namesWithoutSnapshot.has(member.name);
+      const result = await downloadBackup(member, minPosition, mayReplay, writer, options);
+      if (result === "no-snapshot") {
+        namesWithoutSnapshot.add(member.name);
+        deadline = performance.now() + viewTimeoutMs;
+        continue;
+      }
+      if (result !== null) {
+        const { isReplayed, ...summary } = result;
+        if (isReplayed) {
+          terminal.warn(
+            "no member stored a snapshot, because its program doesn't answer snapshot-wanted or " +
+              "its mpcomm is too old; restore this backup with the same version of the program",
+          );
+        }
         if (hasDiverged(member.name, survey)) {
           terminal.warn(
             "the backup is of a replica whose snapshot differs; see mpcomm member status",

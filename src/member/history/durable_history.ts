@@ -77,6 +77,23 @@ export type UntimedDurableEvent =
   | LeavePolled
   | PipeEvent
   | { readonly event: "leaving"; readonly process: ProcessNumber }
+  /** The process is exiting, and its stored snapshot lacks the program's last `count` messages. */
+  | {
+    readonly event: "left-unsaved";
+    readonly process: ProcessNumber;
+    readonly count: number;
+    readonly isWarned: boolean;
+    /** Whether the program has stalled, or has given an unusable snapshot. */
+    readonly isProgramAtFault: boolean;
+  }
+  /** The process has found that a majority has other values. `isWrong`: whether that is so. */
+  | {
+    readonly event: "outvoted";
+    readonly process: ProcessNumber;
+    readonly isWrong: boolean;
+    readonly isReady: boolean;
+  }
+  | { readonly event: "no-longer-outvoted"; readonly process: ProcessNumber }
   /** The program has been told that its call with this `seq` will never take effect. */
   | { readonly event: "expired"; readonly process: ProcessNumber; readonly seq: number }
   /** The program has asked for a read. A process numbers its reads from 1. */

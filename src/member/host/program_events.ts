@@ -40,7 +40,7 @@ export type ProgramEvent =
   }
   | { readonly event: "ready"; readonly start: StateOrigin }
   | { readonly event: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
-  | { readonly event: "warning"; readonly reason: string }
+  | { readonly event: "warning" | "not-ready"; readonly reason: string }
   /** If `fatal` is set, the member is stopping, and this is the program's last event. */
   | { readonly event: "error"; readonly reason: string; readonly fatal?: true }
   /** Only a durable group offers a file. */
@@ -97,6 +97,13 @@ export class ProgramEvents {
   warn(reason: string): void {
     this.emit({ event: "warning", reason });
     this.#output.flush();
+  }
+
+  reportOutvoted(): void {
+    const reason = "this replica isn't ready, because its state differs from the majority's; " +
+      'see "Comparing replicas" in docs/durable.md';
+    this.emit({ event: "not-ready", reason });
+    this.warn(reason);
   }
 
   reportListening(address: Address, canRead: boolean): void {

@@ -7,7 +7,10 @@ import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_g
 import type { AppliedPosition } from "./applied_position.ts";
 import type { ProgramBacklog } from "./program_backlog.ts";
 
-/** `loading`: the member is in a view, and its program is still reading the catch-up. */
+/**
+ * `loading`: the member is in a view, and its program doesn't have the group's state: it is still
+ * reading the catch-up, or its state differs from the majority's.
+ */
 export type MemberPhase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
 
 /**
@@ -31,6 +34,7 @@ export class ProgramReadiness {
   #phase: MemberPhase = "joining";
   /** Whether the `ready` event has been written since the member last entered the group. */
   #isReadyAnnounced = false;
+  #isOutvoted = false;
 
   /** The `start` field of the next `ready` event. */
   stateOrigin: StateOrigin = "joined";
@@ -68,6 +72,13 @@ export class ProgramReadiness {
     }
   }
 
+  /** Records whether the program's state differs from the one that a majority agrees on. */
+  setOutvoted(isOutvoted: boolean): void {
+    this.#isOutvoted = isOutvoted;
+    this.#isReadyAnnounced = false;
+    if (this.#phase === "ready") this.#setPhase("loading");
+  }
+
   /** Called when the member is leaving or has failed. */
   leave(): void {
     if (this.#phase !== "leaving") this.#setPhase("leaving");
@@ -75,7 +86,7 @@ export class ProgramReadiness {
 
   /** Must be called after entering a view, and whenever the program has read something. */
   update(): void {
-    if (this.#phase !== "loading" || !this.#backlog.isNearlyEmpty) return;
+    if (this.#phase !== "loading" || this.#isOutvoted || !this.#backlog.isNearlyEmpty) return;
     if (!this.#isReadyAnnounced) {
       this.#listener.announceReady(this.stateOrigin);
       this.stateOrigin = "joined";

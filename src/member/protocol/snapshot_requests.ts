@@ -28,6 +28,11 @@ export class SnapshotRequests<Request extends object> {
     return this.#pending === null && !this.#isSuspended;
   }
 
+  /** Whether a request has had no usable answer yet. */
+  get isOwed(): boolean {
+    return this.#firstRequestBytes < Infinity;
+  }
+
   isOverdue(logBytes: number): boolean {
     return logBytes - this.#firstRequestBytes >= this.#overdueBytes;
   }
@@ -66,7 +71,7 @@ export class SnapshotRequests<Request extends object> {
 
   /** Must be called when `logBytes` may have fallen, because another log has replaced this one. */
   rebase(logBytes: number): void {
-    if (this.#firstRequestBytes === Infinity) return;
+    if (!this.isOwed) return;
     this.#firstRequestBytes = Math.min(this.#firstRequestBytes, logBytes);
   }
 }

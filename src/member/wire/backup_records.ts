@@ -13,6 +13,7 @@ import {
   type MessageOf,
   messages,
   nullable,
+  optional,
   record,
   text,
 } from "../../codec/validation.ts";
@@ -28,8 +29,11 @@ const RECORD_FIELDS = {
 };
 
 const REQUESTS = {
-  /** Asks the process with this ID for the next record of the connection's backup. */
-  backup: { id: uint32 },
+  /**
+   * Asks the process with this ID for the next record of the connection's backup. The backup should
+   * start with a snapshot at `position` or later. Older members ignore that field.
+   */
+  backup: { id: uint32, position: optional(count) },
 };
 
 const REPLIES = {
@@ -37,6 +41,8 @@ const REPLIES = {
   /** The member is between two views, or has restarted. */
   pending: {},
   error: { reason: text(0, 1000) },
+  /** The member is waiting for its program's snapshot. */
+  saving: {},
 };
 
 export type BackupRecord = Infer<typeof RECORD_FIELDS>;

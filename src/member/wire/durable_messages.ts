@@ -127,9 +127,17 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
     ),
     replica: optional(record<ReplicaReport>({
       compareAt: count,
-      digest: nullable(record<StateDigest>({ index: count, value: nullable(text(1, 100)) })),
+      digest: nullable(
+        record<StateDigest>({
+          index: count,
+          value: nullable(text(1, 100)),
+          unordered: optional(text(1, 100)),
+          form: optional(text(1, 100)),
+        }),
+      ),
       wasBusy: boolean,
     })),
+    committedIndex: optional(count),
     isClaimant: optional(boolean),
     refusal: optional(record<Refusal>({ processId: uint32, incumbent: member })),
   },

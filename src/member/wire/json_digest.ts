@@ -5,11 +5,21 @@
  *
  * An object's hash is the sum of its fields' hashes. Unlike sorting the keys, as RFC 8785 does, that
  * works on a stream, so a large state neither blocks the member nor fills its memory.
+ *
+ * Two coarser digests tell harmless differences from real ones. `unordered` also ignores the order
+ * of lists. `form` covers only the set of field names with their types. A key that has a digit is
+ * taken for data, such as an ID, so all those count as one name.
  */
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const MAX_ASCII = 0x7f;
+
+const DIGIT_0 = 0x30;
+const DIGIT_9 = 0x39;
+
+/** Bounds the number of distinct fields that the form remembers. */
+const FIELD_MASK = 2 ** 22 - 1;
 
 const SEEDS = { string: 1, literal: 2, array: 3, object: 4 } as const;
 
@@ -68,12 +78,20 @@ class Hash {
   }
 }
 
+/** The digests of one value. */
+export interface ValueDigests {
+  readonly ordered: string;
+  readonly unordered: string;
+}
+
 interface Container {
   readonly hash: Hash;
+  readonly unordered: Hash;
   readonly isObject: boolean;
   isEmpty: boolean;
   /** The key whose value comes next. */
   key: Hash | null;
+  keyHasDigit: boolean;
 }
 
 /** Reads one valid JSON value, and ignores whatever follows it. */
@@ -85,17 +103,26 @@ export class JsonDigest {
   #string: Hash | null = null;
   #escape: string | null = null;
   #literal = "";
+  #stringHasDigit = false;
+  /** The hashes of the field names with their types, and the type of the whole value. */
+  readonly #form = new Set<number>();
 
-  /** The digest of the value; null until it is complete. */
-  value: string | null = null;
+  /** Null until the value is complete. */
+  value: ValueDigests | null = null;
   /** The digests of the wanted fields that the outermost object has. */
-  readonly fields = new Map<string, string>();
+  readonly fields = new Map<string, ValueDigests>();
 
   constructor(wantedFields: readonly string[] = []) {
     this.#wantedFields = wantedFields.map((name) => ({
       name,
       key: new Hash(SEEDS.string).addText(name),
     }));
+  }
+
+  get form(): string {
+    const sum = new Hash(SEEDS.object);
+    for (const field of this.#form) sum.addUnordered(new Hash(field));
+    return sum.toHex();
   }
 
   /** Reads the next part, which may end anywhere. */
@@ -125,9 +152,10 @@ export class JsonDigest {
       }
       if (code === QUOTE) {
         this.#string = null;
-        this.#complete(hash);
+        this.#complete(SEEDS.string, hash);
         return i + 1;
       }
+      this.#stringHasDigit ||= code >= DIGIT_0 && code <= DIGIT_9;
       hash.add(code);
     }
     return text.length;
@@ -145,27 +173,29 @@ export class JsonDigest {
     switch (character) {
       case '"':
         this.#string = new Hash(SEEDS.string);
+        this.#stringHasDigit = false;
         return;
       case "[":
+      case "{": {
+        const isObject = character === "{";
+        const seed = isObject ? SEEDS.object : SEEDS.array;
         this.#containers.push({
-          hash: new Hash(SEEDS.array),
-          isObject: false,
+          hash: new Hash(seed),
+          unordered: new Hash(seed),
+          isObject,
           isEmpty: true,
           key: null,
+          keyHasDigit: false,
         });
         return;
-      case "{":
-        this.#containers.push({
-          hash: new Hash(SEEDS.object),
-          isObject: true,
-          isEmpty: true,
-          key: null,
-        });
-        return;
+      }
       case "]":
       case "}": {
-        const { hash, isEmpty } = this.#containers.pop()!;
-        return this.#complete(isEmpty ? hashLiteral(EMPTY_CONTAINER) : hash);
+        const { hash, unordered, isObject, isEmpty } = this.#containers.pop()!;
+        const type = isObject ? SEEDS.object : SEEDS.array;
+        if (isEmpty) return this.#complete(type, hashLiteral(EMPTY_CONTAINER));
+        unordered.add(type); // A plain sum wouldn't tell [[1, 2], [3]] from [[1], [2, 3]].
+        return this.#complete(type, hash, unordered);
       }
       default:
         return; // Commas, colons and white space say nothing new.
@@ -173,32 +203,43 @@ export class JsonDigest {
   }
 
   #endLiteral(): void {
-    this.#complete(hashLiteral(this.#literal));
+    this.#complete(SEEDS.literal, hashLiteral(this.#literal));
     this.#literal = "";
   }
 
   /** Adds a finished key or value to its container. */
-  #complete(hash: Hash): void {
+  #complete(type: number, hash: Hash, unordered = hash): void {
     const container = this.#containers.at(-1);
     if (container === undefined) {
-      this.value = hash.toHex();
+      this.#form.add(-type);
+      this.value = { ordered: hash.toHex(), unordered: unordered.toHex() };
       return;
     }
     container.isEmpty = false;
-    if (!container.isObject) container.hash.addHash(hash);
-    else if (container.key === null) container.key = hash;
-    else {
+    if (!container.isObject) {
+      container.hash.addHash(hash);
+      container.unordered.addUnordered(unordered);
+    } else if (container.key === null) {
+      container.key = hash;
+      container.keyHasDigit = this.#stringHasDigit;
+    } else {
       const { key } = container;
-      if (this.#containers.length === 1) this.#recordField(key, hash);
+      if (this.#containers.length === 1) this.#recordField(key, hash, unordered);
+      this.#form.add(((container.keyHasDigit ? 0 : key.low) + type) & FIELD_MASK);
+      const field = new Hash(key.high);
+      field.add(key.low);
+      field.addHash(unordered);
+      container.unordered.addUnordered(field);
       key.addHash(hash);
       container.hash.addUnordered(key);
       container.key = null;
     }
   }
 
-  #recordField(key: Hash, value: Hash): void {
+  #recordField(key: Hash, hash: Hash, unordered: Hash): void {
     const field = this.#wantedFields.find((wanted) => wanted.key.equals(key));
-    if (field !== undefined) this.fields.set(field.name, value.toHex());
+    if (field === undefined) return;
+    this.fields.set(field.name, { ordered: hash.toHex(), unordered: unordered.toHex() });
   }
 }
 

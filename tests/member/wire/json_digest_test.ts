@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
 import { JsonDigest } from "../../../src/member/wire/json_digest.ts";
 
-function digestOf(json: string, partBytes = Infinity): string | null {
+function read(json: string, partBytes = Infinity): JsonDigest {
   const bytes = new TextEncoder().encode(json);
   const digest = new JsonDigest();
   for (let i = 0; i < bytes.length; i += partBytes) digest.push(bytes.subarray(i, i + partBytes));
   digest.end();
-  return digest.value;
+  return digest;
+}
+
+function digestOf(json: string, partBytes = Infinity): string | null {
+  return read(json, partBytes).value?.ordered ?? null;
 }
 
 /** Each row has the spellings of one value. */
@@ -56,6 +60,29 @@ Deno.test("different values have different digests", () => {
   const transfers = Array.from({ length: 5000 }, (_, i) => `{"a":${i},"b":${5000 - i}}`);
   const values = [...VALUES.map(([json]) => json!), ...transfers];
   assert.equal(new Set(values.map((json) => digestOf(json))).size, values.length);
+});
+
+Deno.test("the unordered digest ignores the order of lists, and nothing else", () => {
+  const unordered = (json: string) => read(json).value!.unordered;
+  assert.equal(unordered('{"a":[1,{"b":["x","y"]}]}'), unordered('{"a":[{"b":["y","x"]},1]}'));
+  const others = ["[[1,2],[3]]", "[[1],[2,3]]", "[1,1]", "[2,2]", "[1,1,1]", "[1,4]", "[2,3]"];
+  const values = [...VALUES.map(([json]) => json!).filter((json) => json !== "[2,1]"), ...others];
+  assert.equal(new Set(values.map(unordered)).size, values.length);
+});
+
+Deno.test("the form has the fields' names and types, but not the values or keys with digits", () => {
+  const { form } = read('{"n":1,"jobs":{"j1":{"by":"x"}},"list":[]}');
+  assert.equal(read('{"list":[3],"jobs":{"j2":{"by":""},"j3":{"by":"y"}},"n":7}', 1).form, form);
+  for (
+    const json of [
+      '{"n":1,"jobs":{"j1":{"by":"x"}},"list":[],"quotas":{}}',
+      '{"n":1,"jobs":{"j1":{"by":"x","priority":0}},"list":[]}',
+      '{"count":1,"jobs":{"j1":{"by":"x"}},"list":[]}',
+      '{"n":"1","jobs":{"j1":{"by":"x"}},"list":[]}',
+      '{"n":1,"jobs":[{"by":"x"}],"list":[]}',
+      '[{"n":1,"jobs":{"j1":{"by":"x"}},"list":[]}]',
+    ]
+  ) assert.notEqual(read(json).form, form, json);
 });
 
 Deno.test("an unfinished value has no digest", () => {

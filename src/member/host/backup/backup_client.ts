@@ -5,6 +5,8 @@ import type { Millis } from "../../../base/process.ts";
 import type { Authenticator } from "../../../net/authenticator.ts";
 import { connectTcp } from "../../../net/tcp_client.ts";
 import type { TcpConnection } from "../../../net/tcp_connection.ts";
+import { pause } from "../../../os/pause.ts";
+import { positionAt } from "../../protocol/durable/roster.ts";
 import {
   BackupDecoder,
   type BackupRecord,
@@ -22,6 +24,8 @@ import {
 
 /** Giving up on a member means starting over with another, so a brief stall must not cause that. */
 const MIN_REPLY_TIMEOUT_MS: Millis = 10_000;
+
+const SNAPSHOT_POLL_INTERVAL_MS: Millis = 20;
 
 /** How a release without backups starts its answer to the request. */
 const UNKNOWN_REQUEST_ERROR = "Field type must be one of";
@@ -59,14 +63,17 @@ export function findReadQuorum({ responders }: GroupSurvey): ReadQuorum | null {
 /**
  * Copies a member's backup. Returns null if it hasn't committed up to `minPosition` yet.
  *
+ * @param mayReplay Whether the member's snapshot may be older than `minPosition`, as when its
+ * program doesn't answer. Otherwise the result is then "no-snapshot".
  * @throws {BackupFileError} if the writer fails. Any other error is a failure of that member.
  */
 export async function downloadBackup(
   { address, status }: RespondingProcess,
   minPosition: number,
+  mayReplay: boolean,
   writer: BackupWriter,
   { authenticator, timeoutMs, signal, onProgress }: DownloadOptions,
-): Promise<BackupSummary | null> {
+): Promise<(BackupSummary & { readonly isReplayed: boolean }) | "no-snapshot" | null> {
   using connection = await connectTcp("member", address, {
     authenticator,
     signal,
@@ -75,13 +82,16 @@ export async function downloadBackup(
     maxFrameBytes: MAX_RECORD_BYTES,
   });
   using _listener = addAbortListener(signal, () => connection.close());
-  const request: BackupRequest = { type: "backup", id: status.id };
+  const request: BackupRequest = { type: "backup", id: status.id, position: minPosition };
   void connection.send(request);
-  let record = await receiveRecord(connection);
+  let record = await receiveRecord(connection, request);
   if (record === null) return null;
   const decoder = new BackupDecoder(record);
   const summary = summarizeBackup(decoder.header);
   if (summary.position < minPosition) return null;
+  const { snapshot, recoveries } = decoder.header;
+  const isReplayed = positionAt(snapshot?.index ?? 0, recoveries) < minPosition;
+  if (isReplayed && !mayReplay) return "no-snapshot";
   await writer.start();
   while (!decoder.isComplete) {
     // The member reads the next record while this one is written.
@@ -90,18 +100,26 @@ export async function downloadBackup(
     onProgress("copied", writer.sizeBytes);
     // Free the record now. The garbage collector would let dozens of them pile up.
     (record.bytes.buffer as ArrayBuffer).transfer(0);
-    record = await receiveRecord(connection);
+    record = await receiveRecord(connection, request);
     if (record === null) return null;
     decoder.decode(record);
   }
   await writer.append(record);
-  return summary;
+  return { ...summary, isReplayed };
 }
 
-async function receiveRecord(connection: TcpConnection): Promise<BackupRecord | null> {
+async function receiveRecord(
+  connection: TcpConnection,
+  request: BackupRequest,
+): Promise<BackupRecord | null> {
   const message = await connection.receive();
   if (message === undefined) throw new Error(connection.closeReason ?? "no answer");
   const reply = decodeBackupReply(message);
+  if (reply.type === "saving") {
+    await pause(SNAPSHOT_POLL_INTERVAL_MS);
+    void connection.send(request);
+    return await receiveRecord(connection, request);
+  }
   if (reply.type !== "error") return reply.type === "record" ? reply : null;
   const isOldRelease = reply.reason.startsWith(UNKNOWN_REQUEST_ERROR);
   throw new Error(

@@ -3,7 +3,12 @@
 import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import type { BackupCursor } from "../../protocol/durable/backup.ts";
 import type { DurableGroup } from "../../protocol/durable/durable_group.ts";
-import { BackupEncoder, type BackupReply, decodeBackupRequest } from "../../wire/backup_records.ts";
+import {
+  BackupEncoder,
+  type BackupReply,
+  type BackupRequest,
+  decodeBackupRequest,
+} from "../../wire/backup_records.ts";
 import { serveRequests } from "../durable/fetch_connections.ts";
 
 /** Whether the first message of a connection asks for a backup. */
@@ -26,17 +31,20 @@ export async function serveBackup(
   let cursor: BackupCursor | null = null;
   using cleanup = new DisposableStack();
   cleanup.defer(() => cursor?.close());
-  const nextReply = (group: DurableGroup, processId: number): BackupReply => {
-    if (group.self.id === processId) cursor ??= group.openBackup();
+  const nextReply = (group: DurableGroup, { id, position = 0 }: BackupRequest): BackupReply => {
+    if (cursor === null && group.self.id === id) {
+      if (group.prepareBackup(position, performance.now())) return { type: "saving" };
+      cursor = group.openBackup();
+    }
     if (cursor === null) return { type: "pending" };
     const part = cursor.read();
     if (part === null) return { type: "error", reason: "the backup has fallen too far behind" };
     return { type: "record", ...encoder.encode(part) };
   };
   await serveRequests(connection, firstRequest, (request) => {
-    const { id } = decodeBackupRequest(request);
+    const decoded = decodeBackupRequest(request);
     let reply: BackupReply = { type: "error", reason: "it has stopped" };
-    actOnDisk((group) => reply = nextReply(group, id));
+    actOnDisk((group) => reply = nextReply(group, decoded));
     return reply;
   });
 }

@@ -8,6 +8,8 @@ import type { Snapshot } from "../../protocol/replica_log.ts";
 import { JsonDigest } from "../../wire/json_digest.ts";
 import type { OwnDigest } from "../channel.ts";
 
+type Hashes = Omit<SnapshotDigest, "sizeBytes">;
+
 const PART_BYTES = 64 * 1024;
 
 /** The clients wrap the state, together with results of calls that may differ between replicas. */
@@ -19,8 +21,8 @@ export async function digestInline(
   { isJson, content }: Snapshot,
   own: OwnDigest,
 ): Promise<SnapshotDigest> {
-  const value = own === undefined && isJson ? await digestJson(split(content)) : digestOwn(own);
-  return { value, sizeBytes: content.length };
+  const hashes = own === undefined && isJson ? await digestJson(split(content)) : digestOwn(own);
+  return { ...hashes, sizeBytes: content.length };
 }
 
 /** @throws {Error} with a one-line message, if the file can't be read. */
@@ -28,28 +30,29 @@ export async function digestFile(path: string, own: OwnDigest): Promise<Snapshot
   const info = await Deno.lstat(path).catch(() => null);
   if (!info?.isFile) throw new Error(`the program hasn't written a regular file to ${path}`);
   try {
-    const value = own === undefined ? await digestJson(readIfWrapped(path)) : digestOwn(own);
-    return { value, sizeBytes: info.size };
+    const hashes = own === undefined ? await digestJson(readIfWrapped(path)) : digestOwn(own);
+    return { ...hashes, sizeBytes: info.size };
   } catch (cause) {
     throw new Error(`${path}: ${describeFileError(cause)}`, { cause });
   }
 }
 
 /** Hashing bounds the size of heartbeats. */
-function digestOwn(own: OwnDigest): string | null {
-  if (typeof own !== "string") return null;
-  return `own:${createHash("sha256").update(own).digest("hex").slice(0, 16)}`;
+function digestOwn(own: OwnDigest): Hashes {
+  if (typeof own !== "string") return { value: null };
+  return { value: `own:${createHash("sha256").update(own).digest("hex").slice(0, 16)}` };
 }
 
-async function digestJson(parts: AsyncIterable<Uint8Array>): Promise<string | null> {
+async function digestJson(parts: AsyncIterable<Uint8Array>): Promise<Hashes> {
   const digest = new JsonDigest([WRAPPER_KEY, STATE_KEY]);
   for await (const part of parts) {
     digest.push(part);
     if (digest.value !== null) break;
   }
   digest.end();
-  const hash = digest.fields.has(WRAPPER_KEY) ? digest.fields.get(STATE_KEY) : digest.value;
-  return hash ? `json:${hash}` : null;
+  const state = digest.fields.has(WRAPPER_KEY) ? digest.fields.get(STATE_KEY) : digest.value;
+  if (!state) return { value: null };
+  return { value: `json:${state.ordered}`, unordered: state.unordered, form: digest.form };
 }
 
 async function* split(content: Uint8Array): AsyncGenerator<Uint8Array> {

@@ -18,8 +18,6 @@ const READ_BYTES = 2 ** 20;
 export class SnapshotExchange {
   readonly #directory: DataDirectory;
   readonly #host: DurableHost;
-  /** Whether the program's answer is being synced. */
-  #isSaving = false;
   #offeredPath = "";
   #lastSave: Promise<void> = Promise.resolve();
 
@@ -30,7 +28,7 @@ export class SnapshotExchange {
 
   /** Whether a snapshot has been requested, and the program hasn't answered yet. */
   get isAwaited(): boolean {
-    return this.#host.group.snapshotRequest !== null && !this.#isSaving;
+    return this.#host.group.snapshotRequest !== null && !this.#host.group.isSavingSnapshot;
   }
 
   /** Resolves when no snapshot is being saved. */
@@ -50,9 +48,9 @@ export class SnapshotExchange {
    * @param reject Called if the program's file is unusable.
    */
   save(snapshot: Snapshot | null, ownDigest: OwnDigest, reject: (reason: string) => void): void {
-    this.#isSaving = true;
+    this.#host.act((group) => group.isSavingSnapshot = true);
     const finish = (action: Parameters<DurableHost["actOnDisk"]>[0]) => {
-      this.#isSaving = false;
+      this.#host.act((group) => group.isSavingSnapshot = false);
       this.#host.actOnDisk(action);
     };
     this.#lastSave = this.#prepare(snapshot, ownDigest).then(

@@ -43,6 +43,7 @@ import { startingState } from "./identity.ts";
 import { LagMonitor } from "./lag_monitor.ts";
 import { LearnerView } from "./learner_view.ts";
 import { LogProvider } from "./log_provider.ts";
+import { MajorityCheck } from "./majority_check.ts";
 import { type ChangeResult, Membership, type MembershipOptions } from "./membership.ts";
 import {
   type DurableMessage,
@@ -50,6 +51,7 @@ import {
   type FetchRequest,
   type Heartbeat,
   isPathProbe,
+  NO_VIEW,
 } from "./messages.ts";
 import { PaceMonitor } from "./pace_monitor.ts";
 import { Participation, type ParticipationFactories } from "./participation.ts";
@@ -70,6 +72,7 @@ import {
   positionAt,
   type Roster,
   type RosterChange,
+  votersOf,
 } from "./roster.ts";
 import { RosterViewChange } from "./roster_view_change.ts";
 import type { DurableStore, SnapshotFile } from "./store.ts";
@@ -83,6 +86,13 @@ const POLL_INTERVAL_MS: Millis = 100;
 
 /** How long a leaving member with undelivered messages waits for a view. */
 const LEAVE_TIMEOUT_MS: Millis = 5000;
+
+/** How long a member that has left its view waits to hear that its last entries are committed. */
+const LAST_COMMITS_TIMEOUT_MS: Millis = 1000;
+
+/** A stop or a backup waits this long for a snapshot, plus the time for the state and the log. */
+const SNAPSHOT_TIMEOUT_MS: Millis = 10_000;
+const SNAPSHOT_BYTES_PER_MS = 10_000;
 
 export interface DurableGroupOptions extends MembershipOptions {
   /** This process, with a new random ID. Its incarnation comes from the store. */
@@ -161,6 +171,13 @@ export class DurableGroup {
   /** The length of the log at the last poll. */
   #polledIndex = 0;
   #leaveStartedAt: Millis = Infinity;
+  #hasGivenUpMessages = false;
+  /** When a leaving process ended its part in the group. It then only serves its program. */
+  #stoppedAt: Millis | null = null;
+  /** The highest commit index that a peer has reported in that view. */
+  #peerCommit = { view: NO_VIEW, index: 0 };
+  /** Since when the program has owed a snapshot; null if it owes none. */
+  #snapshotOwedSince: Millis | null = null;
   #pollAt: Millis = -Infinity;
   /** When this process was last in a running view, or else when it started. */
   #ranAt: Millis;
@@ -172,9 +189,10 @@ export class DurableGroup {
   hasLeft = false;
   /** While this is set, the program's messages stay in the queue. */
   isSendingPaused = false;
+  /** Set by the host from the program's answer to `snapshotRequest` until it is on disk. */
+  isSavingSnapshot = false;
   /** The data is on disk, so leaving never loses the only copy, and waits for no joiner. */
   readonly hasOtherCopy = true;
-  readonly isHandingOverState = false;
 
   /** Counts the start in the store, and syncs it. */
   constructor(
@@ -277,9 +295,15 @@ export class DurableGroup {
       send: (to, message) => outbox.send(to, message),
       onReadable: (count) => program.onReadable?.(count),
     });
+    const majority = new MajorityCheck(self.id);
     this.#verdicts = new ReplicaVerdicts({
       positionAt: (index) => positionAt(index, log.state.view!.recoveries),
       onDivergence: (divergence) => program.onDivergence?.(divergence),
+      onRound: (digests) => {
+        const wasOutvoted = majority.isOutvoted;
+        majority.update(digests, votersOf(this.roster).length);
+        if (majority.isOutvoted !== wasOutvoted) program.onOutvoted?.(majority.isOutvoted);
+      },
     });
     this.#comparison = new ReplicaComparison({
       selfId: self.id,
@@ -294,6 +318,11 @@ export class DurableGroup {
   /** The view in which this process takes part, with its learners as members; null between views. */
   get view(): View | null {
     return this.#part.view;
+  }
+
+  /** Whether a leave waits for the program's last snapshot, which has its own timeout. */
+  get isHandingOverState(): boolean {
+    return (this.#stoppedAt !== null || this.#hasGivenUpMessages) && !this.hasLeft;
   }
 
   get isLearner(): boolean {
@@ -459,10 +488,10 @@ export class DurableGroup {
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.hasLeft) return Infinity;
+    if (this.isReplaying && this.#program.hasRoom) return -Infinity;
+    if (this.#stoppedAt !== null) return this.#pollAt;
     const mayLeave = this.#isLeaving && this.#session.queue.unsettledCount === 0;
-    if (this.#canMulticast || mayLeave || (this.isReplaying && this.#program.hasRoom)) {
-      return -Infinity;
-    }
+    if (this.#canMulticast || mayLeave) return -Infinity;
     return Math.min(
       this.#membership.deadline,
       this.#part.active?.deadline ?? Infinity,
@@ -477,7 +506,8 @@ export class DurableGroup {
   // --- Input
 
   receive(message: DurableMessage, now: Millis): void {
-    if (this.hasLeft) return;
+    if (message.type === "heartbeat") this.#observeCommit(message);
+    if (!this.#isInGroup) return;
     switch (message.type) {
       case "stored":
       case "read-index":
@@ -502,12 +532,24 @@ export class DurableGroup {
 
   /** Handles the outcome of `DurableOutbox.fetch`; null if the request has failed. */
   receiveFetchReply(requestId: number, reply: FetchReply | null, now: Millis): void {
-    if (!this.hasLeft) this.#membership.receiveFetchReply(requestId, reply, now);
+    if (this.#isInGroup) this.#membership.receiveFetchReply(requestId, reply, now);
   }
 
   /** Answers another process's `fetch`. `respond` is called once: now, or by `releaseReplies`. */
   serve(request: FetchRequest, respond: (reply: FetchReply) => void, now: Millis): void {
     this.#fetches.serve(request, respond, now);
+  }
+
+  /**
+   * Asks the program for a snapshot at `position` or later. Returns whether a backup should call
+   * this again, because that snapshot isn't stored yet and is still expected.
+   */
+  prepareBackup(position: number, now: Millis): boolean {
+    const { snapshotIndex, finalIndex, state: { view } } = this.#log;
+    const reaches = (index: number) => positionAt(index, view?.recoveries ?? []) >= position;
+    if (this.#part.view === null || reaches(snapshotIndex) || !reaches(finalIndex)) return false;
+    if (reaches(this.#feed.deliveredIndex)) this.#feed.saveNow();
+    return this.#mayGetSnapshot(now);
   }
 
   /** Starts a backup of what this member knows to be final. Returns null outside a view. */
@@ -556,6 +598,7 @@ export class DurableGroup {
    */
   acceptSnapshot(file: SnapshotFile | null, digest: SnapshotDigest | null = null): void {
     this.#feed.acceptSnapshot(file, digest);
+    this.#snapshotOwedSince = null;
     this.#pollAt = -Infinity;
   }
 
@@ -579,7 +622,7 @@ export class DurableGroup {
   }
 
   requestChange(change: RosterChange, now: Millis): ChangeResult {
-    return this.hasLeft ? "pending" : this.#membership.requestChange(change, now);
+    return this.#isInGroup ? this.#membership.requestChange(change, now) : "pending";
   }
 
   /** Handles the `bootstrap` event by stopping the member. */
@@ -587,9 +630,17 @@ export class DurableGroup {
     this.abandon();
   }
 
-  /** Leaves once the program's messages are delivered. The member keeps its place in the roster. */
+  /**
+   * Leaves once the program's messages are delivered, and then stores a snapshot, so that no later
+   * version of the program applies them again. The member keeps its place in the roster.
+   */
   leave(): void {
     this.#session.queue.isClosed = true;
+  }
+
+  /** Makes a leave stop waiting for the program's messages, and go on to its snapshot. */
+  giveUpMessages(): void {
+    this.#hasGivenUpMessages = true;
   }
 
   /** Warns the program and the operator, once for each reason. */
@@ -612,6 +663,7 @@ export class DurableGroup {
 
   tick(now: Millis): void {
     if (this.hasLeft) return;
+    if (this.#stoppedAt !== null) return this.#finishLeave(this.#stoppedAt, now);
     this.#deliver();
     this.#paceMonitor.tick(now);
     if (now >= this.#membership.deadline) {
@@ -658,6 +710,10 @@ export class DurableGroup {
 
   // --- Private
 
+  get #isInGroup(): boolean {
+    return !this.hasLeft && this.#stoppedAt === null;
+  }
+
   get #isLeaving(): boolean {
     return this.#session.queue.isClosed;
   }
@@ -685,6 +741,15 @@ export class DurableGroup {
     if (groupId === this.#log.state.groupId) this.#feed.observeLog(lastIndex, now);
   }
 
+  #observeCommit({ status, lineage, committedIndex = 0 }: Heartbeat): void {
+    const { viewNumber: view, state } = this.#log;
+    const isSameView = status.groupId === state.groupId && status.view === view &&
+      lineage[0] === state.view?.lineage[0];
+    if (!isSameView) return;
+    const knownIndex = this.#peerCommit.view === view ? this.#peerCommit.index : 0;
+    this.#peerCommit = { view, index: Math.max(knownIndex, committedIndex) };
+  }
+
   #makeReply(request: FetchRequest, now: Millis): FetchReply {
     if (isPathProbe(request)) return { type: "unavailable", padding: request.padding };
     if (this.hasLeft) return { type: "unavailable" };
@@ -707,7 +772,8 @@ export class DurableGroup {
 
   #withReplicaReport(message: DurableMessage): DurableMessage {
     if (message.type !== "heartbeat") return message;
-    return { ...message, replica: this.#comparison.report(this.#part.current) };
+    const { committedIndex } = this.#log;
+    return { ...message, committedIndex, replica: this.#comparison.report(this.#part.current) };
   }
 
   #startView(view: DurableView, now: Millis): void {
@@ -741,6 +807,7 @@ export class DurableGroup {
     );
     this.#pollAt = hasMoreGarbage ? now + 1 : now + POLL_INTERVAL_MS;
     this.#measureLag(now);
+    this.#measureSnapshotWait(now);
     const current = this.#part.current;
     if (!current?.isRunning) return this.#reportWait(now);
     const { lastIndex } = this.#log;
@@ -781,13 +848,61 @@ export class DurableGroup {
   }
 
   #continueLeave(now: Millis): void {
-    if (this.#session.queue.unsettledCount > 0) {
+    if (this.#session.queue.unsettledCount > 0 && !this.#hasGivenUpMessages) {
       this.#leaveStartedAt = Math.min(this.#leaveStartedAt, now);
       if (now - Math.max(this.#ranAt, this.#leaveStartedAt) < LEAVE_TIMEOUT_MS) return;
     }
     this.#stopView();
     this.#log.sync();
-    this.#membership.announceLeave();
+    this.#stoppedAt = now;
+    this.#pollAt = -Infinity;
+    this.#snapshotOwedSince = null;
+    this.#finishLeave(now, now);
+  }
+
+  /**
+   * Members that stop together may know of different commits. Each delivers what any of them may
+   * have delivered, so that their snapshots are at the same index.
+   */
+  #finishLeave(stoppedAt: Millis, now: Millis): void {
+    const log = this.#log;
+    const feed = this.#feed;
+    if (now >= this.#pollAt) {
+      this.#membership.announceLeave();
+      this.#pollAt = now + POLL_INTERVAL_MS;
+    }
+    const mayLackCommits = this.#reporter.hasReportedView && !log.isCopying;
+    if (mayLackCommits && this.#peerCommit.view === log.viewNumber) {
+      log.commit(Math.min(this.#peerCommit.index, log.lastIndex));
+    }
+    this.#deliver();
+    const isAwaitingCommits = mayLackCommits && log.committedIndex < log.lastIndex &&
+      now - stoppedAt < LAST_COMMITS_TIMEOUT_MS;
+    if (isAwaitingCommits) return;
+    if (Math.max(log.committedIndex, feed.deliveredIndex) > log.snapshotIndex) {
+      if (!feed.isBehind) feed.saveNow();
+      if (this.#mayGetSnapshot(now)) return;
+      const position = positionAt(log.snapshotIndex + 1, log.state.view!.recoveries);
+      const message = `the program gave no snapshot at this stop, so it will apply the messages ` +
+        `from position ${position} again at its next start: don't change its rules before then. ` +
+        'To stop cleanly, it must write {"leave":true}, and answer snapshot-wanted until "left"';
+      this.#program.onEvent({ type: "warning", reason: message });
+    }
     this.hasLeft = true;
+  }
+
+  /** Returns how long the program has owed a snapshot. Must be called regularly. */
+  #measureSnapshotWait(now: Millis): Millis {
+    if (this.#feed.requests.isOwed) this.#snapshotOwedSince ??= now;
+    return now - (this.#snapshotOwedSince ?? now);
+  }
+
+  /** Whether the program is still reading its messages, or has time left for its answer. */
+  #mayGetSnapshot(now: Millis): boolean {
+    if (this.isSavingSnapshot) return true;
+    const waitedMs = Math.max(this.#measureSnapshotWait(now), this.#session.measureStall(now));
+    const sizeBytes = this.#feed.stateBytes + this.logSizeBytes;
+    return this.#program.canAnswer !== false &&
+      waitedMs < SNAPSHOT_TIMEOUT_MS + sizeBytes / SNAPSHOT_BYTES_PER_MS;
   }
 }

@@ -3,7 +3,8 @@
  * neither they nor this member need any more.
  *
  * The log is kept back to the previous snapshot, so a member that was briefly away gets only the
- * entries that it lacks.
+ * entries that it lacks. The exception is the snapshot with which this process started: another
+ * version of the program may have applied the entries before it, so they are never served.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -32,14 +33,16 @@ export class LogProvider {
   readonly #holds = new Map<string, Hold>();
   readonly #backups = new Set<BackupCursor>();
   #learnerNames: readonly string[] = [];
+  readonly #startSnapshotIndex: number;
   #snapshotIndex: number;
-  #previousSnapshotIndex = 0;
+  #previousSnapshotIndex: number;
   #prunedIndex = 0;
   #keptSnapshots: readonly SnapshotInfo[] | null = null;
 
   constructor(log: DurableLog) {
     this.#log = log;
-    this.#snapshotIndex = log.snapshotIndex;
+    this.#startSnapshotIndex = log.snapshotIndex;
+    this.#snapshotIndex = this.#previousSnapshotIndex = log.snapshotIndex;
   }
 
   serve(request: FetchRequest, now: Millis): FetchReply {
@@ -124,7 +127,7 @@ export class LogProvider {
     if (agreedIndex < after || (!isPruned && log.viewAt(after) !== afterView)) {
       return { type: "mismatch", index: Math.min(agreedIndex, after - 1), view: view!.number };
     }
-    if (isPruned) return this.#offer(name, snapshot!, now);
+    if (isPruned || after < this.#startSnapshotIndex) return this.#offer(name, snapshot!, now);
     this.#holds.set(name, { index: after, snapshot: null, until: now + HOLD_MS });
     const entries = after < lastIndex ? store.read(after + 1, maxBytes) : [];
     const firstNeeded = Math.max(0, viewStarts.findLastIndex((start) => start.index <= after));

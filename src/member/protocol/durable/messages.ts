@@ -79,6 +79,9 @@ export interface StateDigest {
   readonly index: number;
   /** `METHOD:HASH`, where only those of one method compare; null if the state is opaque. */
   readonly value: string | null;
+  /** For a JSON snapshot; see `JsonDigest`. Omitted by older members. */
+  readonly unordered?: string | undefined;
+  readonly form?: string | undefined;
 }
 
 /** A process's part in comparing replicas; see `ReplicaComparison`. */
@@ -116,6 +119,8 @@ export interface Heartbeat {
   readonly addressee: KnownEntry | null;
   /** Omitted by older members. */
   readonly replica?: ReplicaReport | undefined;
+  /** See `DurableLog`. Omitted by older members. */
+  readonly committedIndex?: number | undefined;
   /** Whether the sender's own view has another address for it. Earlier releases don't say. */
   readonly isClaimant?: boolean | undefined;
   readonly refusal?: Refusal | undefined;

@@ -46,6 +46,8 @@ export const MAX_SENDERS = 256;
 export interface DurableProgram {
   /** Whether the program has read enough to be given more of a replay. */
   readonly hasRoom: boolean;
+  /** False once the program has closed a pipe, or has had its last event. */
+  readonly canAnswer?: boolean;
   /** The position that the program has last confirmed, if it reports any. */
   readonly appliedPosition?: number | undefined;
   /** As in `Program`. */
@@ -67,6 +69,8 @@ export interface DurableProgram {
   onReadable?(count: number): void;
   onEvent(event: NamedGroupEvent): void;
   onDivergence?(divergence: ReplicaDivergence): void;
+  /** Called when this replica's values come to differ from a majority's, or no longer do. */
+  onOutvoted?(isOutvoted: boolean): void;
 }
 
 /** What a snapshot is requested for: to replace the log, to compare replicas, or both. */
@@ -76,7 +80,7 @@ export interface SnapshotPurpose {
 }
 
 /** What a comparison needs of a snapshot. */
-export interface SnapshotDigest extends Pick<StateDigest, "value"> {
+export interface SnapshotDigest extends Omit<StateDigest, "index"> {
   readonly sizeBytes: number;
 }
 
@@ -172,6 +176,11 @@ export class ProgramFeed {
     this.#requestSnapshotIfDue();
   }
 
+  /** Asks for a snapshot to save, unless one is owed or the stored one has all that is delivered. */
+  saveNow(): void {
+    this.#requestSnapshotIfDue(this.deliveredIndex > this.#log.snapshotIndex);
+  }
+
   /** Keeps the log's newest entry in memory, unless the program is far from it. */
   onAppend(entry: Uint8Array): void {
     const bufferedCount = this.#buffer.length - this.#bufferOffset;
@@ -218,8 +227,9 @@ export class ProgramFeed {
     this.snapshotsInUse = this.snapshotsInUse.filter((snapshot) => snapshot.index > index);
     if (request.isSaved) this.#save(request, file!);
     if (request.isCompared) {
-      this.digest = { index, value: digest?.value ?? null };
-      this.#comparedBytes = digest?.sizeBytes ?? 0;
+      const { sizeBytes, ...hashes } = digest ?? { value: null, sizeBytes: 0 };
+      this.digest = { index, ...hashes };
+      this.#comparedBytes = sizeBytes;
       this.wasBusy = false;
     } else if (index <= this.#compareAt && this.#compareAt < this.deliveredIndex) {
       this.wasBusy = this.#isSavingDeferred = true;
@@ -311,12 +321,12 @@ export class ProgramFeed {
       this.deliveredIndex > this.#log.snapshotIndex;
   }
 
-  #requestSnapshotIfDue(): void {
+  #requestSnapshotIfDue(mustSave = false): void {
     if (!this.requests.mayRequest) return;
     const index = this.deliveredIndex;
     const isCompared = index === this.#compareAt && index > (this.digest?.index ?? 0) &&
       this.digest?.value !== null;
-    const isSaved = this.#isSavingDue(isCompared);
+    const isSaved = mustSave || this.#isSavingDue(isCompared);
     if (!isSaved && !isCompared) return;
     const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
     const mark = { index, view: this.#log.viewAt(index), senders };

@@ -1,6 +1,7 @@
 /** Collects the digests of the programs' states, and finds the replicas that have diverged. */
 
 import type { Millis } from "../../../base/process.ts";
+import type { ReportedDigest } from "./majority_check.ts";
 import type { StateDigest } from "./messages.ts";
 
 /** How long a comparison waits for a slow program, whose digest may decide who the minority is. */
@@ -29,13 +30,19 @@ export interface ReplicaVerdict {
 export interface VerdictContext {
   positionAt(index: number): number;
   onDivergence(divergence: ReplicaDivergence): void;
+  /** Called with the digests at one index, and again if they change. */
+  onRound(digests: readonly ReportedDigest[]): void;
 }
 
-type NamedDigest = readonly [name: string, value: string];
+interface MemberReport {
+  readonly id: number;
+  readonly name: string;
+  readonly digest: StateDigest | null;
+}
 
 /** The digests at one index. */
 interface Round {
-  readonly values: Map<string, string>;
+  readonly values: Map<string, ReportedDigest>;
   readonly startedAt: Millis;
   isJudged: boolean;
 }
@@ -56,38 +63,42 @@ export class ReplicaVerdicts {
   }
 
   /** Takes the latest digest of each member of the view. */
-  update(members: readonly { name: string; digest: StateDigest | null }[], now: Millis): void {
-    for (const { name, digest } of members) if (digest !== null) this.#record(name, digest, now);
+  update(members: readonly MemberReport[], now: Millis): void {
+    for (const member of members) this.#record(member, now);
     const expected = members.filter(({ digest }) => digest?.value !== null);
     for (const [index, round] of this.#rounds) {
       if (round.isJudged) continue;
       const isComplete = expected.every(({ name }) => round.values.has(name));
       if (!isComplete && now - round.startedAt < STRAGGLER_TIMEOUT_MS) continue;
       round.isJudged = true;
-      for (const digests of Map.groupBy(round.values, methodOf).values()) {
+      this.#context.onRound([...round.values.values()]);
+      for (const digests of Map.groupBy(round.values.values(), methodOf).values()) {
         if (digests.length > 1) this.#judge(digests, this.#context.positionAt(index));
       }
     }
     while (this.#rounds.size > MAX_ROUNDS) this.#rounds.delete(Math.min(...this.#rounds.keys()));
   }
 
-  #record(name: string, { index, value }: StateDigest, now: Millis): void {
+  #record({ id, name, digest }: MemberReport, now: Millis): void {
+    if (digest === null) return;
+    const { index, value } = digest;
     if (value === null) return void this.#verdicts.delete(name);
     const round = this.#rounds.getOrInsertComputed(
       index,
       () => ({ values: new Map(), startedAt: now, isJudged: false }),
     );
     // In an idle group, a restarted program may report another digest for the same index.
-    if (round.values.get(name) !== value) round.isJudged = false;
-    round.values.set(name, value);
+    const known = round.values.get(name);
+    if (known?.id !== id || known.value !== value) round.isJudged = false;
+    round.values.set(name, { ...digest, id, name, value });
   }
 
-  #judge(digests: readonly NamedDigest[], position: number): void {
+  #judge(digests: readonly ReportedDigest[], position: number): void {
     // A replica that is known to be wrong casts no doubt on the only other one.
     const reference = findMajority(digests) ??
-      findMajority(digests.filter(([name]) => this.get(name).state !== "diverged"));
+      findMajority(digests.filter(({ name }) => this.get(name).state !== "diverged"));
     const found: ReplicaVerdict[] = [];
-    for (const [name, value] of digests) {
+    for (const { name, value } of digests) {
       const previous = this.get(name);
       if (position < (previous.position ?? 0)) continue;
       const verdict = nextVerdict(previous, value === reference, position);
@@ -111,12 +122,12 @@ function nextVerdict(previous: ReplicaVerdict, isSame: boolean, position: number
   return { name, state: "diverged", position, from, to: position };
 }
 
-function methodOf([, value]: NamedDigest): string {
+function methodOf({ value }: ReportedDigest): string {
   return value.slice(0, value.indexOf(":"));
 }
 
-function findMajority(digests: readonly NamedDigest[]): string | undefined {
-  const values = digests.map(([, value]) => value);
+function findMajority(digests: readonly ReportedDigest[]): string | undefined {
+  const values = digests.map(({ value }) => value);
   return values.find((value) =>
     2 * values.filter((other) => other === value).length > values.length
   );

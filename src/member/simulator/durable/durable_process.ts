@@ -498,7 +498,7 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
       event: "leave-polled",
       process: this.number,
       clock: this.now,
-      isHandingOverState: false, // The state is on disk, so no transfer may extend the leave.
+      isHandingOverState: group.isHandingOverState,
       hasTimedOut: group.hasLeft,
     });
     this.after(LEAVE_POLL_INTERVAL_MS, () => this.#pollLeave(group, deadline));
@@ -521,8 +521,9 @@ export class DurableProcess extends SimulatedHost implements ProgramHost {
 
   #exitAfterLeaving({ leaveFailure }: DurableGroup): void {
     const failure = this.#failure?.reason ?? this.program.pipe.failure;
-    if (failure !== null) this.#exit("failed", failure);
-    else this.#exit(leaveFailure === null ? "left" : "leave-failed", leaveFailure);
+    if (failure !== null) return this.#exit("failed", failure);
+    this.program.recordStop();
+    this.#exit(leaveFailure === null ? "left" : "leave-failed", leaveFailure);
   }
 
   #exit(how: ExitKind, reason: string | null, isSilent = false): void {

@@ -15,6 +15,7 @@ import { DurableOperator } from "./durable_operator.ts";
 import type { DurableCounts, DurableSimulationOptions } from "./durable_options.ts";
 import { DurableWorld } from "./durable_world.ts";
 import { type Resumption, ResumptionMonitor } from "./resumption_monitor.ts";
+import { DIFFERENCES } from "./simulated_durable_program.ts";
 
 /** The description of each cost. */
 export const DURABLE_COSTS = {
@@ -39,7 +40,14 @@ export class DurableSimulation extends DurableWorld {
   constructor(options: DurableSimulationOptions) {
     super(options);
     const cluster = new Cluster(this);
-    cluster.onStart = ({ program }) => program.startLoad();
+    cluster.onStart = ({ program, id }) => {
+      // The high bits of an ID are random. Half of the programs in these runs differ.
+      if (options.faults.badSnapshotRate > 0) {
+        program.difference = DIFFERENCES[(id >>> 16) % (2 * DIFFERENCES.length)];
+        this.hasDifferingPrograms ||= program.difference !== undefined;
+      }
+      program.startLoad();
+    };
     const operator = new DurableOperator(this, cluster);
     const injector = new DurableFaultInjector(this, cluster, operator, this.random);
     cluster.onMoment = (moment, process) => {

@@ -45,6 +45,8 @@ export class DurableWorld extends WorldSimulation<DurableSimulationOptions> {
   readonly deliveredMessages = new Set<MessageNumber>();
   /** The number of messages that the programs have sent. */
   messageCount = 0;
+  /** Whether any program has been given a `difference`. */
+  hasDifferingPrograms = false;
 
   constructor(options: DurableSimulationOptions) {
     super(options);

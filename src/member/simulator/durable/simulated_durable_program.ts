@@ -6,8 +6,9 @@ import type { NamedGroupEvent } from "../../../multicast/protocol/discovery/name
 import type { MessageNumber } from "../../history/member_history.ts";
 import type { CallListener } from "../../protocol/call_stamps.ts";
 import type { DurableGroup } from "../../protocol/durable/durable_group.ts";
-import type { DurableProgram } from "../../protocol/durable/program_feed.ts";
+import type { DurableProgram, SnapshotDigest } from "../../protocol/durable/program_feed.ts";
 import type { ReplicaDivergence } from "../../protocol/durable/replica_verdicts.ts";
+import { votersOf } from "../../protocol/durable/roster.ts";
 import type { SnapshotInfo } from "../../protocol/durable/store.ts";
 import { type PipeOwner, SimulatedPipe } from "../simulated_pipe.ts";
 import type { Moment } from "./durable_options.ts";
@@ -30,11 +31,16 @@ const SNAPSHOT_RETRY_MS: Millis = 300;
 /** A program stops sending while its member has queued this many of its messages. */
 const MAX_QUEUED_MESSAGES = 20;
 
+/** In what a program's snapshots differ from everybody else's. Only `values` is a fault. */
+export const DIFFERENCES = ["order", "form", "values"] as const;
+
 /** What a program needs from its process. `DurableProcess` documents the members. */
 export interface ProgramHost extends PipeOwner {
   readonly store: SimulatedStore;
   readonly isLeaving: boolean;
   readonly isOld: boolean;
+  readonly name: string;
+  readonly group: Readonly<DurableGroup> | null;
   act(action: (group: DurableGroup) => void): void;
   after(delayMs: Millis, action: (group: DurableGroup) => void): void;
   reach(moment: Moment): void;
@@ -51,6 +57,9 @@ export class SimulatedDurableProgram implements DurableProgram {
   /** The file of the latest restore, which the program may read until it next gives a snapshot. */
   #fileInUse: SnapshotInfo | null = null;
 
+  #hasFailedToAnswer = false;
+  #isWarnedOfStop = false;
+
   readonly pipe: SimulatedPipe;
   /** The program's state. */
   sequence: MessageNumber[] = [];
@@ -61,6 +70,7 @@ export class SimulatedDurableProgram implements DurableProgram {
   answeredReadCount = 0;
   /** A scene may replace these before the process's first turn. */
   callListener: CallListener | undefined;
+  difference: typeof DIFFERENCES[number] | undefined;
   digestOf = (file: Uint8Array): string | null => `fnv:${fnv1a(file)}`;
 
   constructor(world: DurableWorld, host: ProgramHost) {
@@ -107,7 +117,18 @@ export class SimulatedDurableProgram implements DurableProgram {
     this.#world.record({ event: "readable", process: this.#host.number, count });
   }
 
+  /** Called when the member exits after a leave. */
+  recordStop(): void {
+    const { store, number: process } = this.#host;
+    const count = this.sequence.length - (store.state?.snapshot?.index ?? 0);
+    if (count <= 0) return;
+    const isProgramAtFault = this.#hasFailedToAnswer || this.pipe.isSlow;
+    const isWarned = this.#isWarnedOfStop;
+    this.#world.record({ event: "left-unsaved", process, count, isWarned, isProgramAtFault });
+  }
+
   hang(durationMs: Millis): void {
+    this.#hasFailedToAnswer = true;
     this.#hungUntil = Math.max(this.#hungUntil, this.#world.time.nowMs + durationMs);
     this.pipe.slowDown(0, durationMs);
   }
@@ -156,7 +177,7 @@ export class SimulatedDurableProgram implements DurableProgram {
     const world = this.#world;
     const { stateBytes, faults } = world.options;
     const file = encodeState(this.sequence, stateBytes);
-    const digest = { value: this.digestOf(file), sizeBytes: file.length };
+    const digest = this.#digest(file);
     const fileInUse = this.#fileInUse;
     this.#fileInUse = null;
     // Most snapshots are quick, so that the others can get far ahead of a slow one.
@@ -176,13 +197,48 @@ export class SimulatedDurableProgram implements DurableProgram {
     });
   }
 
-  /** These programs are deterministic, so this is a false alarm, or a bug in the protocol. */
+  /** Unless a program is meant to differ, this is a false alarm, or a bug in the protocol. */
   onDivergence({ members, to }: ReplicaDivergence): void {
-    this.#world.reportDefect(`the replicas ${members.join(", ")} differ at position ${to}`);
+    if (!this.#world.hasDifferingPrograms) {
+      return this.#world.reportDefect(
+        `the replicas ${members.join(", ")} differ at position ${to}`,
+      );
+    }
+    const { replicas, roster } = this.#host.group!;
+    const equal = replicas.filter(({ state, position }) => state === "same" && position === to);
+    const isWrong = this.difference === "values" && members.includes(this.#host.name);
+    if (isWrong && 2 * equal.length > votersOf(roster).length) this.#recordOutvoted();
+  }
+
+  onOutvoted(isOutvoted: boolean): void {
+    this.pipe.readiness.setOutvoted(isOutvoted);
+    if (isOutvoted) this.#recordOutvoted();
+    else this.#world.record({ event: "no-longer-outvoted", process: this.#host.number });
   }
 
   onEvent(event: NamedGroupEvent): void {
+    this.#isWarnedOfStop ||= event.type === "warning" && event.reason.includes("no snapshot");
     this.#host.handleEvent(event);
+  }
+
+  #digest(file: Uint8Array): SnapshotDigest {
+    const { difference } = this;
+    const sizeBytes = file.length;
+    const common = this.digestOf(file);
+    if (common === null) return { value: null, sizeBytes };
+    const own = `${common}-${this.#host.number}`;
+    return {
+      value: difference === undefined ? common : own,
+      unordered: difference === undefined || difference === "order" ? common : own,
+      form: difference === "form" ? own : "list",
+      sizeBytes,
+    };
+  }
+
+  #recordOutvoted(): void {
+    const isWrong = this.difference === "values";
+    const isReady = this.pipe.readiness.phase === "ready";
+    this.#world.record({ event: "outvoted", process: this.#host.number, isWrong, isReady });
   }
 
   /** Like a client, the program makes a new call instead. */
@@ -194,6 +250,7 @@ export class SimulatedDurableProgram implements DurableProgram {
 
   #spoilSnapshot(group: DurableGroup): void {
     this.#world.counts.badSnapshots++;
+    this.#hasFailedToAnswer = true;
     group.rejectSnapshot();
     this.#host.after(SNAPSHOT_RETRY_MS, () => group.requestSnapshot());
   }

@@ -12,7 +12,11 @@ const LEAVE_TIMEOUT_MS: Millis = 60_000;
 /** How often a leaving member calls {@linkcode LeaveDeadline.enforce}. */
 export const LEAVE_POLL_INTERVAL_MS: Millis = 1000;
 
-export type LeavingGroup = Pick<NamedGroup, "isHandingOverState" | "hasLeft" | "abandon">;
+export interface LeavingGroup
+  extends Pick<NamedGroup, "isHandingOverState" | "hasLeft" | "abandon"> {
+  /** Called at the deadline. The group may start to hand over its state instead of being abandoned. */
+  giveUpMessages?(): void;
+}
 
 export class LeaveDeadline {
   #expiresAt: Millis;
@@ -24,6 +28,7 @@ export class LeaveDeadline {
 
   /** Abandons the group if the deadline has passed, and returns whether it has. */
   enforce(group: LeavingGroup, now: Millis): boolean {
+    if (now >= this.#expiresAt) group.giveUpMessages?.();
     if (group.isHandingOverState) this.#expiresAt = now + LEAVE_TIMEOUT_MS;
     if (now < this.#expiresAt) return false;
     if (!group.hasLeft) group.abandon();

@@ -32,7 +32,7 @@ async function downloadFrom(reply) {
   resources.defer(() => server.close());
   const member = { address: server.address, status: { id: 1 } };
   const options = { timeoutMs: 60_000, signal: new AbortController().signal, onProgress() {} };
-  return await downloadBackup(member as never, 5, writer, options as never);
+  return await downloadBackup(member as never, 5, false, writer, options as never);
 }
 
 Deno.test("only a majority in one view shows how far a backup must reach", () => {
@@ -46,6 +46,8 @@ ioTest("a backup isn't taken from a member that is behind, or too old", async ()
   const header = { snapshot: null, lastIndex: 4, recoveries: [] };
   const record = new BackupEncoder().encode({ type: "header", header });
   assert.equal(await downloadFrom({ type: "record", ...record }), null);
+  const old = new BackupEncoder().encode({ type: "header", header: { ...header, lastIndex: 5 } });
+  assert.equal(await downloadFrom({ type: "record", ...old }), "no-snapshot");
   const reason = "Field type must be one of status, remove";
   await assert.rejects(downloadFrom({ type: "error", reason }), /too old to serve backups/);
 });

@@ -34,6 +34,19 @@ longTest("a member keeps a backup's data through later snapshots, until it is cl
   assert.ok(disk.synced.firstIndex > position + 1);
 });
 
+Deno.test("a backup waits for a snapshot, but not for a program that never answers", () => {
+  const scene = new Scene();
+  scene.start("abc");
+  scene.process("b").program.requestSnapshot = () => {};
+  scene.send("a", 3);
+  const snapshotIndices = [..."ab"].map((name) => {
+    const process = scene.process(name);
+    stepUntil(() => !process.group!.prepareBackup(3, process.now), () => scene.run(500));
+    return process.group!.openBackup()!.header.snapshot?.index;
+  });
+  assert.deepEqual(snapshotIndices, [3, undefined]);
+});
+
 Deno.test("a backup leaves out what only some members have stored", () => {
   const scene = new Scene();
   scene.start("abc");

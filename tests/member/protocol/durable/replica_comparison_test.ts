@@ -16,6 +16,7 @@ class ComparedScene extends Scene {
     this.cluster.onStart = ({ name, program }) => {
       const { digestOf } = program;
       program.onDivergence = (divergence) => this.alarms[name]!.push(divergence);
+      program.onOutvoted = () => {};
       program.digestOf = (file) => {
         this.snapshotCount++;
         return name in this.digests ? this.digests[name]! : digestOf(file);
@@ -31,6 +32,70 @@ class ComparedScene extends Scene {
     return this.process("a").group!.replicas.map(({ state }) => state);
   }
 }
+
+/** Its programs differ as a test says. */
+class ReadinessScene extends Scene {
+  constructor(differences = {}) {
+    super();
+    this.hasDifferingPrograms = true;
+    this.cluster.onStart = ({ name, program }) => program.difference = differences[name];
+    this.start("abc");
+  }
+
+  /** Returns the members that are ready after the next comparison. */
+  compare(): string {
+    this.send("a");
+    this.run(ROUND_MS);
+    return this.cluster.runningProcesses
+      .filter(({ program }) => program.pipe.readiness.phase === "ready")
+      .map(({ name }) => name).sort().join("");
+  }
+}
+
+Deno.test("a replica isn't ready while a majority has other values", () => {
+  const scene = new ReadinessScene({ c: "values" });
+  assert.equal(scene.compare(), "ab");
+  scene.switchOff("b");
+  assert.equal(scene.compare(), "a");
+  scene.process("c").program.difference = undefined;
+  assert.equal(scene.compare(), "ac");
+});
+
+Deno.test("without a majority of equal values, all replicas stay ready", () => {
+  const scene = new ReadinessScene({ b: "values", c: "values" });
+  assert.equal(scene.compare(), "abc");
+  scene.switchOff("b");
+  assert.equal(scene.compare(), "ac");
+});
+
+Deno.test("lists in another order don't make a replica unready, even if they once agreed", () => {
+  const scene = new ReadinessScene();
+  scene.compare();
+  scene.process("c").program.difference = "order";
+  assert.equal(scene.compare(), "abc");
+});
+
+Deno.test("a restarted program may have another form, but a running one may not change it", () => {
+  const differences: Record<string, string> = {};
+  const scene = new ReadinessScene(differences);
+  scene.compare();
+  differences.c = "form";
+  scene.switchOff("c");
+  scene.start("c");
+  assert.equal(scene.compare(), "abc");
+  const { program } = scene.process("c");
+  program.difference = undefined;
+  scene.compare();
+  program.difference = "form";
+  scene.isChecked = false; // The checker takes another form for harmless.
+  assert.equal(scene.compare(), "ab");
+});
+
+Deno.test("the checker finds a replica that stays ready with wrong values", () => {
+  const scene = new ReadinessScene({ c: "values" });
+  scene.process("c").program.onOutvoted = () => {};
+  assert.throws(() => scene.compare(), /is ready, although a majority has other values/);
+});
 
 Deno.test("all members name the replica that differs, once, until it is equal again", () => {
   const scene = new ComparedScene();

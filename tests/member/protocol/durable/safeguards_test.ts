@@ -137,10 +137,14 @@ Deno.test("discarded messages don't return in the next view", () => {
 });
 
 Deno.test("a replica that stays different keeps the range in which it diverged", () => {
-  const verdicts = new ReplicaVerdicts({ positionAt: (index) => index, onDivergence() {} });
+  const verdicts = new ReplicaVerdicts({
+    positionAt: (index) => index,
+    onDivergence() {},
+    onRound() {},
+  });
   for (const index of [10, 20]) {
     const digestOf = (name: string) => ({ index, value: name === "c" ? "json:02" : "json:01" });
-    verdicts.update([..."abc"].map((name) => ({ name, digest: digestOf(name) })), 0);
+    verdicts.update([..."abc"].map((name, id) => ({ id, name, digest: digestOf(name) })), 0);
   }
   const { position, from, to } = verdicts.get("c");
   assert.deepEqual([position, from, to], [20, 1, 10]);

@@ -36,8 +36,9 @@ export class Scene extends DurableWorld {
   /** Lets time pass, and asserts that no guarantee has been violated so far. */
   run(durationMs = 3000): void {
     const endMs = this.time.nowMs + durationMs;
-    this.time.at(endMs, () => {});
-    while (this.time.nowMs < endMs) this.time.step();
+    let isOver = false; // The clock rounds, so it may stop just short of `endMs`.
+    this.time.at(endMs, () => isOver = true);
+    while (this.time.nowMs < endMs && !isOver) this.time.step();
     assert.equal(this.outcome.defect, null);
     if (!this.isChecked) return;
     assert.equal(this.#invariants.check(this.recorder.steps), null);
