@@ -299,6 +299,10 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
     return this.#output.unreadBytes < REPLAY_BACKLOG_BYTES;
   }
 
+  get canAnswer(): boolean {
+    return !this.#events.hasEnded && this.#options.input.readable && this.#options.output.writable;
+  }
+
   get appliedPosition(): number | undefined {
     return this.#options.directory && this.#applied?.value;
   }
@@ -342,6 +346,11 @@ export class ProgramMember implements Program, DurableProgram, RequestHandler {
 
   onDivergence(divergence: ReplicaDivergence): void {
     this.#events.emit({ event: "diverged", ...divergence });
+  }
+
+  onOutvoted(isOutvoted: boolean): void {
+    this.#readiness.setOutvoted(isOutvoted);
+    if (isOutvoted) this.#events.reportOutvoted();
   }
 
   onEvent(event: NamedGroupEvent): void {

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { poll } from "../../waiter.ts";
 import { DurableMembers } from "./durable_members.ts";
 import { Members, put, untilView } from "./member_processes.ts";
 
@@ -44,4 +45,34 @@ ioTest("a difference is an event, a metric and a line in the status", async () =
   const text = await (await fetch(`http://${metrics}/metrics`)).text();
   assert.match(text, /^mpcomm_member_diverged\{member="b"\} 0\n.*\{member="c"\} 1$/m);
   assert.match(text, /^mpcomm_member_applied_position 1$/m);
+});
+
+ioTest("a replica with other values than the majority isn't ready until it agrees", async () => {
+  await using group = new DurableMembers("abc");
+  const metrics = `127.0.0.1:${freePort()}`;
+  const patient = ["--failure-timeout", "20s"];
+  const [a, b] = [..."ab"].map((name) => group.start(name, patient));
+  const c = group.start("c", [...patient, "--metrics", metrics]);
+  for (const member of [a, b, c]) await untilView(member, "abc");
+  const compare = async (count: number, snapshotOfC: unknown) => {
+    await put(a, `message ${count}`);
+    for (const member of [a, b, c]) {
+      await member.count("snapshot-wanted", count);
+      const snapshot = member === c ? snapshotOfC : { tags: [1, 2] };
+      await member.type(`${JSON.stringify({ snapshot })}\n`);
+    }
+  };
+  const probe = async () => {
+    const response = await fetch(`http://${metrics}/ready`);
+    await response.body?.cancel();
+    return response.status;
+  };
+
+  await compare(1, { tags: [1, 3] });
+  await c.event("not-ready");
+  assert.equal(await probe(), 503);
+  await compare(2, { tags: [2, 1] });
+  await poll(() => "readiness", async () => await probe() === 200);
+  await c.count("ready", 2);
+  assert.deepEqual([a, b].flatMap((member) => member.events("not-ready")), []);
 });
