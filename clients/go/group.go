@@ -91,7 +91,7 @@ func Join(state State, options ...string) (*Group, error) {
 		} else if err != nil {
 			group.err = fmt.Errorf("mpcomm member has ended: %w%s", err, failure)
 		}
-		group.calls.close()
+		group.calls.end()
 		close(group.over)
 	}()
 	if !hasBegun {

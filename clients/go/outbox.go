@@ -32,6 +32,7 @@ type outbox struct {
 	isWriting bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused  bool
 	isClosed  bool
+	hasEnded  bool // whether the member has exited
 }
 
 func newOutbox(input io.WriteCloser, isDurable bool) *outbox {
@@ -48,9 +49,7 @@ func newOutbox(input io.WriteCloser, isDurable bool) *outbox {
 // update makes a change that may give the writer something to do.
 func (box *outbox) update(change func()) {
 	box.mutex.Lock()
-	if !box.isClosed {
-		change()
-	}
+	change()
 	box.mutex.Unlock()
 	box.changed.Signal()
 }
@@ -87,12 +86,18 @@ func (box *outbox) reply(line []byte) {
 }
 
 func (box *outbox) setPaused(isPaused bool) {
-	box.update(func() { box.isPaused = isPaused })
+	box.update(func() { box.isPaused = isPaused && !box.isClosed })
 }
 
-// close makes the writer finish what is queued, and then close the member's input.
+// close makes the writer finish what is queued, and then ask the member to leave. Replies still go
+// out, because a durable member asks for a last snapshot.
 func (box *outbox) close() {
 	box.update(func() { box.isClosed, box.isPaused = true, false })
+}
+
+// end makes the writer close the input of a member that has exited.
+func (box *outbox) end() {
+	box.update(func() { box.isClosed, box.hasEnded = true, true })
 }
 
 // writeBatches is the writer's goroutine.
@@ -100,12 +105,12 @@ func (box *outbox) writeBatches() {
 	defer box.input.Close()
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	for {
+	for hasLeft := false; !box.hasEnded; {
 		switch {
 		case box.canWrite():
 			box.writeBatch()
-		case box.isClosed && !box.isWriting:
-			return
+		case box.isClosed && !box.isWriting && !hasLeft:
+			box.replies, hasLeft = encodeLine("leave", true), true
 		default:
 			box.changed.Wait()
 		}

@@ -530,7 +530,7 @@ func Join(state State, options ...string) (*Group, error) {
 		} else if err != nil {
 			group.err = fmt.Errorf("mpcomm member has ended: %w%s", err, failure)
 		}
-		group.calls.close()
+		group.calls.end()
 		close(group.over)
 	}()
 	if !hasBegun {
@@ -1005,6 +1005,7 @@ type mpcommOutbox struct {
 	isWriting bool // One write at a time keeps the lines in the order of their numbers.
 	isPaused  bool
 	isClosed  bool
+	hasEnded  bool // whether the member has exited
 }
 
 func mpcommNewOutbox(input io.WriteCloser, isDurable bool) *mpcommOutbox {
@@ -1021,9 +1022,7 @@ func mpcommNewOutbox(input io.WriteCloser, isDurable bool) *mpcommOutbox {
 // update makes a change that may give the writer something to do.
 func (box *mpcommOutbox) update(change func()) {
 	box.mutex.Lock()
-	if !box.isClosed {
-		change()
-	}
+	change()
 	box.mutex.Unlock()
 	box.changed.Signal()
 }
@@ -1060,12 +1059,18 @@ func (box *mpcommOutbox) reply(line []byte) {
 }
 
 func (box *mpcommOutbox) setPaused(isPaused bool) {
-	box.update(func() { box.isPaused = isPaused })
+	box.update(func() { box.isPaused = isPaused && !box.isClosed })
 }
 
-// close makes the writer finish what is queued, and then close the member's input.
+// close makes the writer finish what is queued, and then ask the member to leave. Replies still go
+// out, because a durable member asks for a last snapshot.
 func (box *mpcommOutbox) close() {
 	box.update(func() { box.isClosed, box.isPaused = true, false })
+}
+
+// end makes the writer close the input of a member that has exited.
+func (box *mpcommOutbox) end() {
+	box.update(func() { box.isClosed, box.hasEnded = true, true })
 }
 
 // writeBatches is the writer's goroutine.
@@ -1073,12 +1078,12 @@ func (box *mpcommOutbox) writeBatches() {
 	defer box.input.Close()
 	box.mutex.Lock()
 	defer box.mutex.Unlock()
-	for {
+	for hasLeft := false; !box.hasEnded; {
 		switch {
 		case box.canWrite():
 			box.writeBatch()
-		case box.isClosed && !box.isWriting:
-			return
+		case box.isClosed && !box.isWriting && !hasLeft:
+			box.replies, hasLeft = mpcommEncodeLine("leave", true), true
 		default:
 			box.changed.Wait()
 		}

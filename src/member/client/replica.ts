@@ -47,6 +47,9 @@ const READ_AHEAD_CHARS = 2 ** 20;
  */
 const CATCH_UP_READ_AHEAD_CHARS = 2 ** 16;
 
+/** How long a leave waits for the program's loop to ask for its next event. */
+const LOOP_TIMEOUT_MS = 1000;
+
 const LEFT_GROUP_MESSAGE = "This member has left the group";
 
 export class Replica<Result> implements Group<Result> {
@@ -76,6 +79,8 @@ export class Replica<Result> implements Group<Result> {
   readonly #barriers: { readonly count: number; readonly action: () => void }[] = [];
   /** A snapshot is checked after the first message, since the member may not ask for a long time. */
   #earlyCheck: "waiting" | "due" | "done" = "waiting";
+  /** Whether `#processLines` is running, rather than waiting to be asked for its next event. */
+  #isProcessing = false;
   #requests = new RequestTable({ calls: [] });
   /** With `apply`: resolves when all lines are processed and all calls are settled. */
   #applying: Promise<void> | null = null;
@@ -164,8 +169,7 @@ export class Replica<Result> implements Group<Result> {
     this.#isLeaving = true;
     this.#outbox.flush();
     this.#reads.flush();
-    this.#member.closeInput();
-    if (!this.#hasExited) await this.#member.waitForExit();
+    if (!this.#hasExited) await this.#stopMember();
     await this.#applying;
     if (!wasReported) this.#throwIfFailed();
   }
@@ -176,6 +180,25 @@ export class Replica<Result> implements Group<Result> {
 
   [Symbol.asyncIterator](): AsyncGenerator<GroupEvent> {
     return this.#program.apply === null ? this.#processLines() : this.#readEvents();
+  }
+
+  /**
+   * A durable member asks for a last snapshot, so its input stays open while the program reads on.
+   * A loop that has stopped may not have applied its last message, and so gives no snapshot.
+   */
+  async #stopMember(): Promise<void> {
+    const { data, snapshots, apply } = this.#program;
+    if (data === undefined || snapshots === null) this.#member.closeInput();
+    else this.#member.write('{"leave":true}');
+    this.#member.resumeReading();
+    let startedCount = this.#startedCount;
+    const timer = setInterval(() => {
+      const isStuck = apply === null && !this.#isProcessing && startedCount === this.#startedCount;
+      if (isStuck) this.#member.closeInput();
+      startedCount = this.#startedCount;
+    }, LOOP_TIMEOUT_MS);
+    await this.#member.waitForExit();
+    clearInterval(timer);
   }
 
   /** With `apply`: processes all lines, and keeps the events other than messages for the loop. */
@@ -218,6 +241,7 @@ export class Replica<Result> implements Group<Result> {
   async *#processLines(): AsyncGenerator<GroupEvent> {
     const { apply } = this.#program;
     for (;;) {
+      this.#isProcessing = true;
       // A program that asks for the next event has applied the previous one.
       this.#markApplied();
       if (this.#earlyCheck === "due") await this.#checkEarly();
@@ -238,6 +262,7 @@ export class Replica<Result> implements Group<Result> {
         if (apply !== null) await this.#apply(apply, message, key);
         else {
           if (key !== null) this.#requests.add(key, ""); // A loop can't report a result.
+          this.#isProcessing = false;
           yield message;
         }
       } else if (line.event === "readable") {
@@ -245,6 +270,7 @@ export class Replica<Result> implements Group<Result> {
       } else {
         if (line.event === "ready") this.#isReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
+        this.#isProcessing = false;
         yield toEvent(line);
       }
     }
