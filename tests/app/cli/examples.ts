@@ -26,7 +26,7 @@ export const SHARES = {
   programs: ["14_store", "15_counter"],
   tester: ["16_test", "20_sockets"],
   replicated: ["17_replicated"],
-  durable: ["18_durable_store", "19_election"],
+  durable: ["18_durable_store", "19_election", "21_job_queue"],
 } as const;
 
 /** The names of all examples, in order. */
@@ -41,6 +41,7 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "18_durable_store": ["python3", "curl", "pgrep"],
   "19_election": ["python3", "pgrep"],
   "20_sockets": ["python3"],
+  "21_job_queue": ["python3"],
 };
 
 /** The scripts' exit codes, where they aren't 0. */
