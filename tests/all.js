@@ -417,12 +417,15 @@ import "./os/wake_up_timer_test.ts";
 import "./os/wall_clock_test.ts";
 import "./parsers/file_forms_test.ts";
 import "./parsers/parsers_test.ts";
+import "./participant/cli/msend_lines_test.ts";
 import "./participant/cli/outcome_unknown_test.ts";
 import "./participant/cli/participant_join_test.ts";
 import "./participant/cli/participant_outbound_test.ts";
 import "./participant/cli/participant_session_test.ts";
 import "./participant/cli/participant_terminal_test.ts";
 import "./participant/cli/participant_test.ts";
+import "./participant/cli/two_restores_test.ts";
+import "./participant/host/abandoned_branches_test.ts";
 import "./participant/host/delivery_route_test.ts";
 import "./participant/host/log_checkpoints_test.ts";
 import "./participant/host/log_file_test.ts";
@@ -743,6 +746,7 @@ import "./waiter_test.ts";
 /** @import {} from "./member/client/group_test.ts" */
 /** @import {} from "./member/client/id_archive_test.ts" */
 /** @import {} from "./member/client/reads_test.ts" */
+/** @import {} from "./member/client/refused_start_test.ts" */
 /** @import {} from "./member/client/restores_test.ts" */
 /** @import {} from "./member/client/snapshots_test.ts" */
 /** @import {} from "./member/host/storage/damage_test.ts" */

@@ -4,7 +4,7 @@
     import asyncio, mpcomm
 
     async def main():
-        group = await mpcomm.join("--manager", "127.0.0.1:5678", "--group", "demo")
+        group = await mpcomm.join("--manager", "127.0.0.1:5678", "--group", "demo", "--from-now-on")
         await group.multicast("hello")
         async for event in group:
             if event["event"] == "deliver":
@@ -1060,7 +1060,7 @@ class Group(asyncio.SubprocessProtocol):
     async def _begin(self) -> None:
         while not self._has_begun:
             if self._end is not None:
-                raise self._error()  # It has said why.
+                raise self._error()
             await self._next_change()
 
     async def _next_change(self) -> None:
@@ -1136,6 +1136,8 @@ class Group(asyncio.SubprocessProtocol):
             self._end = f"mpcomm member has ended with exit code {self._exit_code}"
             if self._failure is not None:
                 self._end += f": {self._failure}"
+            elif not self._has_begun and self._exit_code > 0:
+                self._end += ": it couldn't start, and has printed the reason on stderr"
         self.is_ready = False
         calls = [*self._sent_calls.values(), *self._unsent_calls]
         self._unsent_calls.clear()

@@ -518,6 +518,9 @@ func Join(state State, options ...string) (*Group, error) {
 	group.canRead = listening.Reads
 	go func() {
 		failure, stateErr := group.read(lines)
+		if !hasBegun {
+			failure = ": it couldn't start, and has printed the reason on stderr"
+		}
 		group.isReady.Store(false)
 		if stateErr != nil {
 			// A program with the wrong state must not answer calls or give snapshots.

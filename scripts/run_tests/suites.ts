@@ -43,7 +43,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "clients/*_test.ts",
   "docs/programs_md_test.ts",
   "member/cli/{leaving,store}_test.ts",
-  "member/client/{calls,durable_calls,id_archive,reads,restores,snapshots}_test.ts",
+  "member/client/{calls,durable_calls,id_archive,reads,refused_start,restores,snapshots}_test.ts",
   "persistent/cli/persistent_python_test.ts",
   "released/programs_test.ts",
   "tester/cli/sockets/{assignments,example_programs}_test.ts",

@@ -10,6 +10,7 @@
  *   await using group = await joinGroup({
  *     manager,
  *     group: "counter",
+ *     bootstrap: "always", // Start from 0 again if all members have exited.
  *     snapshot: () => total,
  *     restore: (saved) => total = saved,
  *   });
@@ -69,9 +70,9 @@ export type { GroupOptions } from "./options.ts";
 /**
  * Joins a group, or starts it.
  *
- * Throws an `Error` with a one-line message if an option is invalid. If the manager is unreachable,
- * the member warns on stderr and keeps retrying. Unless `listen` is set, the call then waits until
- * the manager is reached.
+ * Throws an `Error` with a one-line message if an option is invalid, or the member refuses to start.
+ * If the manager is unreachable, the member warns on stderr and keeps retrying. Unless `listen` is
+ * set, the call then waits until the manager is reached.
  */
 export async function joinGroup<State, Result = unknown>(
   options: GroupOptions<State, Result>,

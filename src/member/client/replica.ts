@@ -211,6 +211,8 @@ export class Replica<Result> implements Group<Result> {
     } catch (error) {
       this.#abort(error);
     }
+    // The program may have no loop or call that would get the member's error.
+    if (this.#failure && !this.#isAborted) process.stderr.write(`${this.#failure.message}\n`);
     this.#outbox.rejectSent(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
     this.#reads.rejectAll(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
     this.#hasAppliedAll = true;

@@ -3,7 +3,7 @@
     import asyncio, mpcomm
 
     async def main():
-        group = await mpcomm.join("--manager", "127.0.0.1:5678", "--group", "demo")
+        group = await mpcomm.join("--manager", "127.0.0.1:5678", "--group", "demo", "--from-now-on")
         await group.multicast("hello")
         async for event in group:
             if event["event"] == "deliver":

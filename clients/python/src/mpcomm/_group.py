@@ -421,7 +421,7 @@ class Group(asyncio.SubprocessProtocol):
     async def _begin(self) -> None:
         while not self._has_begun:
             if self._end is not None:
-                raise self._error()  # It has said why.
+                raise self._error()
             await self._next_change()
 
     async def _next_change(self) -> None:
@@ -497,6 +497,8 @@ class Group(asyncio.SubprocessProtocol):
             self._end = f"mpcomm member has ended with exit code {self._exit_code}"
             if self._failure is not None:
                 self._end += f": {self._failure}"
+            elif not self._has_begun and self._exit_code > 0:
+                self._end += ": it couldn't start, and has printed the reason on stderr"
         self.is_ready = False
         calls = [*self._sent_calls.values(), *self._unsent_calls]
         self._unsent_calls.clear()
