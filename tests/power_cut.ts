@@ -176,7 +176,9 @@ export class PowerCutModel implements Disposable {
   }
 
   #names(): Map<string, number> {
-    const names = readdirSync(this.#root, { recursive: true, encoding: "utf8" }).sort();
+    // On a local disk, an owner file means nothing after a power cut.
+    const names = readdirSync(this.#root, { recursive: true, encoding: "utf8" }).sort()
+      .filter((name) => !name.endsWith("-owner"));
     return new Map(names.map((name) => [name, Deno.lstatSync(join(this.#root, name)).ino!]));
   }
 }

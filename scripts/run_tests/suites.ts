@@ -13,6 +13,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // Root, for namespaces, mounts and systemd; and ssh.
   "app/cli/full_disk_test.ts",
   "coordinator/cli/{full,read_only}_store_test.ts",
+  "os/ownership_test.ts",
   "cloud/*_test.ts",
   "docs/{newcomer,typed_*}_test.ts",
   "*/cli/*namespaces_test.ts",

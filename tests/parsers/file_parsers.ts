@@ -31,6 +31,7 @@ import {
   formatNetworkTrace,
   readNetworkTrace,
 } from "../../src/multicast/history/network_trace_file.ts";
+import { parseOwner } from "../../src/os/owner_record.ts";
 import { asUtf8, decodeText } from "../../src/os/text_source.ts";
 import { parsePayload, readLogTail } from "../../src/participant/host/participant_log_line.ts";
 import {
@@ -457,6 +458,15 @@ export const FILE_PARSERS: readonly Parser[] = [
       }
     },
     write: (state: ReturnType<typeof parseStateFile>) => bytesOf(JSON.stringify(state)),
+    isText: true,
+  },
+  {
+    what: "an owner file",
+    samples: [bytesOf('{"format":"mpcomm owner 1","host":"a","scope":"b","pid":7,"startTicks":9}')],
+    read(input) {
+      const owner = parseOwner(new TextDecoder().decode(input));
+      return owner === "foreign" ? null : owner;
+    },
     isText: true,
   },
   {

@@ -5,13 +5,17 @@
  * no locks itself. Coordinators of earlier versions are excluded because they need SQLite's
  * exclusive lock, which they can't acquire while any other connection is open.
  *
- * A `flock` on the main file would collide with SQLite's locks on macOS and NFS.
+ * A `flock` on the main file would collide with SQLite's locks on macOS and NFS. Machines that
+ * don't see these locks are excluded by the owner file; see `ownership.ts`.
  */
 
 import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { createDatabaseFile } from "../../../os/file_modes.ts";
+import { resolvePath } from "../../../os/files.ts";
+import type { Ownership } from "../../../os/ownership.ts";
 import { NO_AUTOMATIC_CHECKPOINTS } from "../../../os/sqlite_checkpoint.ts";
+import { isTransient } from "../../../os/transient_error.ts";
 import { dropBackupChecksum, hasBackupChecksum, verifyBackup } from "./sqlite_backup.ts";
 import {
   damagedError,
@@ -20,7 +24,7 @@ import {
   toOpeningError,
   toStoreError,
 } from "./sqlite_errors.ts";
-import { isOpenInProcess, lockWal, trackOpen } from "./sqlite_inspect.ts";
+import { claimStore, isOpenInProcess, lockWalLocally, trackOpen } from "./sqlite_inspect.ts";
 import {
   pathExists,
   type PreparedFiles,
@@ -84,8 +88,12 @@ export class WriterConnection {
   readonly isOlderCopy: boolean;
   /** Warnings for the operator about the files that were found. */
   readonly warnings: string[];
+  /** Null for an in-memory store. */
+  readonly ownership: Ownership | null;
   readonly #isExclusive: boolean;
   readonly #resources: DisposableStack;
+  /** Set once the store is open. Until then, the claim must outlast a failed attempt. */
+  #claim: Disposable | null = null;
   #walFile: Deno.FsFile | null = null;
   /** A second connection. While it is open, closing `db` doesn't trigger a checkpoint. */
   #checkpointBlocker: DatabaseSync | null = null;
@@ -104,15 +112,19 @@ export class WriterConnection {
     options: FileOptions,
     start: (connection: WriterConnection) => T,
   ): T {
+    using claim = new DisposableStack();
+    const ownership = path === IN_MEMORY ? null : claim.use(claimEvenIfFull(path));
     const existed = path === IN_MEMORY || pathExists(path);
     let preparedFiles: PreparedFiles | null = null;
     const attempt = (isExclusive: boolean): T => {
       if (path !== IN_MEMORY) preparedFiles ??= prepareFiles(path, options.fresh ?? false);
       using cleanup = new DisposableStack();
-      const connection = new WriterConnection(path, preparedFiles, options, isExclusive);
+      const connection = new WriterConnection(path, preparedFiles, ownership, options, isExclusive);
       cleanup.defer(() => connection.close());
       const result = start(connection);
       cleanup.move();
+      connection.#claim = claim.move();
+      ownership?.markRecovered();
       return result;
     };
     try {
@@ -121,7 +133,7 @@ export class WriterConnection {
       const storeError = isOpenInProcess(path)
         ? toStoreError(error, path)
         : toOpeningError(error, path);
-      const mustKeepFiles = existed || storeError instanceof StoreInUseError;
+      const mustKeepFiles = existed || storeError instanceof StoreInUseError || !ownership?.isHeld;
       if (!mustKeepFiles) {
         removeFiles(path, preparedFiles === null ? [""] : ["", "-wal", "-shm", "-journal"]);
       }
@@ -133,18 +145,19 @@ export class WriterConnection {
   private constructor(
     path: string,
     preparedFiles: PreparedFiles | null,
+    ownership: Ownership | null,
     { fresh }: FileOptions,
     isExclusive: boolean,
   ) {
     using resources = new DisposableStack();
     if (preparedFiles !== null) createDatabaseFile(path);
-    const db = resources.use(
-      new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_TIMEOUT_MS }),
-    );
+    const db = new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_TIMEOUT_MS });
+    resources.defer(() => closeDatabase(db, ownership));
     if (preparedFiles !== null) resources.use(trackOpen(path));
     this.path = path;
     this.realPath = preparedFiles === null ? path : realpathSync(path);
     this.db = db;
+    this.ownership = ownership;
     this.warnings = [...preparedFiles?.warnings ?? []];
     this.#isExclusive = isExclusive;
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
@@ -169,7 +182,7 @@ export class WriterConnection {
       if (!fresh && isBeforeFirstCheckpoint(db)) this.warnings.push(formatIncompleteWarning(path));
       migrateFormat1(db);
     }
-    this.transactions = new Transactions(db, path, this.realPath);
+    this.transactions = new Transactions(db, path, this.realPath, ownership);
     this.#resources = resources.move();
   }
 
@@ -208,9 +221,11 @@ export class WriterConnection {
    */
   close(isCheckpointed: boolean = false): void {
     if (isCheckpointed) this.#checkpointBlocker?.close();
-    this.db.close();
+    if (this.#checkpointBlocker === null) closeDatabase(this.db, this.ownership);
+    else this.db.close();
     if (!isCheckpointed) this.#checkpointBlocker?.close();
     this.#resources.dispose();
+    this.#claim?.[Symbol.dispose]();
   }
 
   /**
@@ -219,8 +234,27 @@ export class WriterConnection {
    */
   #openAndLockWal(resources: DisposableStack): void {
     this.#walFile = resources.use(Deno.openSync(`${this.realPath}-wal`));
-    resources.use(lockWal(this.path));
+    resources.use(lockWalLocally(this.path));
+    // While there was no WAL to lock, another process on this machine may have taken the claim.
+    this.ownership!.claim();
   }
+}
+
+function closeDatabase(db: DatabaseSync, ownership: Ownership | null): void {
+  if (!db.isOpen) return;
+  if (ownership === null) db.close();
+  else ownership.close(db);
+}
+
+/** If the owner file can't be written, retries with the reserved space. */
+function claimEvenIfFull(path: string): Ownership {
+  try {
+    return claimStore(path);
+  } catch (error) {
+    if (error instanceof StoreInUseError || !isTransient(error)) throw error;
+  }
+  new DiskReserve(resolvePath(path)).release();
+  return claimStore(path);
 }
 
 /** Opens a store. If the disk is full, retries in modes that need progressively less disk space. */

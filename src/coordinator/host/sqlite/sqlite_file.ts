@@ -176,6 +176,7 @@ export class StoreFile {
     if (this.#disk === null) return "present";
     const { guard, checkpointer } = this.#disk;
     const { pageBytes } = this.#connection;
+    if (isThorough) transactions.verifyOwnership();
     // Acquire the write lock first, since otherwise another process may be truncating the WAL.
     transactions.begin();
     const expected: ExpectedFiles = {

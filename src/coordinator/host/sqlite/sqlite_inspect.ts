@@ -5,7 +5,16 @@
 
 import { realpathSync, statSync } from "node:fs";
 import { FileLock } from "../../../os/file_lock.ts";
-import { type Incompleteness, IncompleteStoreError, StoreInUseError } from "./sqlite_errors.ts";
+import { resolvePath } from "../../../os/files.ts";
+import { OwnedError, Ownership, revalidate } from "../../../os/ownership.ts";
+import {
+  type Incompleteness,
+  IncompleteStoreError,
+  probeWritable,
+  StoreInUseError,
+  toFileError,
+  toStoreError,
+} from "./sqlite_errors.ts";
 import { hasRollbackJournal, isStoreFile } from "./sqlite_schema.ts";
 import {
   findIncompleteness,
@@ -48,18 +57,54 @@ export function isOpenInProcess(path: string): boolean {
   return (openConnectionCounts.get(fileIdentity(path) ?? path) ?? 0) > 0;
 }
 
+/** Returns the ownership of a store, unclaimed. */
+export function ownershipOf(path: string): Ownership {
+  const realPath = resolvePath(path);
+  return new Ownership(`${realPath}-owner`, realPath);
+}
+
+/**
+ * Keeps other machines out of a store until the result is disposed of.
+ *
+ * @throws {Error} with a one-line message that names the file, if the store is in use.
+ */
+export function claimStore(path: string): Ownership {
+  using cleanup = new DisposableStack();
+  try {
+    using _lock = lockWalLocally(path);
+    const ownership = cleanup.use(ownershipOf(path));
+    ownership.claim();
+    cleanup.move();
+    return ownership;
+  } catch (error) {
+    throw error instanceof OwnedError ? toStoreError(error, path) : toFileError(error, path);
+  }
+}
+
+/** Like {@linkcode lockWalLocally}, but also locks out the coordinators of other machines. */
+export function lockWal(path: string): Disposable {
+  using resources = new DisposableStack();
+  resources.use(claimStore(path));
+  resources.use(lockWalLocally(path)); // The claim may have replaced the WAL.
+  return resources.move();
+}
+
 /**
  * Locks coordinators out of a store until the result is disposed of. Without a WAL there is nothing
  * to lock; SQLite creates one when it opens a store that a coordinator has used.
  *
  * @throws {Error} with a one-line message that names the file, if another process has the lock.
  */
-export function lockWal(path: string): Disposable {
+export function lockWalLocally(path: string): Disposable {
   using resources = new DisposableStack();
   const realPath = fileIdentity(path) === null ? path : realpathSync(path);
+  revalidate(`${realPath}-wal`); // Another machine may just have removed it.
   if (walSizeBytes(realPath) !== null) {
     const lock = resources.use(new FileLock(realPath));
-    if (!lock.tryAcquire(Deno.openSync(`${realPath}-wal`))) throw new StoreInUseError(path);
+    // NFS grants an exclusive lock only on a file that is open for writing.
+    const write = probeWritable(`${realPath}-wal`) === null;
+    const wal = Deno.openSync(`${realPath}-wal`, { read: true, write });
+    if (!lock.tryAcquire(wal)) throw new StoreInUseError(path);
   }
   return resources.move();
 }

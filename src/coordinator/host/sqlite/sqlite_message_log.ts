@@ -15,7 +15,7 @@
  *
  * Writes are buffered in memory as the open batch, which `commit` writes in one transaction. Pruned
  * rows are deleted incrementally between commits. Their space is reused, and is returned to the
- * file system when more than half of the file is empty.
+ * file system when more than an eighth of the file is empty.
  *
  * A row holds a commit rather than a message: syncing 500 messages takes little longer than syncing
  * one, so CPU per message is the limit. A thread that waits for the disk would add half to a
@@ -24,6 +24,8 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { MIN_VACUUM_PAGES, vacuumStep } from "../../../os/sqlite_vacuum.ts";
+import { PAGE_BYTES } from "../../../os/sqlite_wal.ts";
 import type {
   CachedReply,
   MemberRecord,
@@ -73,12 +75,8 @@ import { IN_MEMORY } from "./sqlite_schema.ts";
 const MAX_ROWS_PER_CLEANUP = 1024;
 const MAX_BYTES_PER_CLEANUP = 8 * 1024 * 1024;
 
-/**
- * The number of 4 KiB pages that one vacuum step frees, and the number of empty pages at which
- * vacuuming starts.
- */
-const PAGES_PER_VACUUM = 256;
-const VACUUM_THRESHOLD_PAGES = 4096;
+/** A busy store keeps free pages for this many times what it has stored between two cleanups. */
+const SPARE_FACTOR = 4;
 
 /** When disk space is low, a cleanup step must fit into the reserved space. */
 const MAX_ROWS_PER_CLEANUP_WHEN_FULL = 32;
@@ -131,6 +129,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * member.
    */
   #lastLookup = { at: NaN, seq: 0 };
+  /** The size of the messages since the last look for free pages, and how many must still go. */
+  #recentBytes = 0;
+  #excessPages = 0;
 
   /**
    * Opens or creates the store at `path`. `:memory:` creates an in-memory store.
@@ -263,6 +264,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   append(message: Message, request: string): void {
     this.#pendingMessages.push(message);
+    this.#recentBytes += message.payload.length + MESSAGE_OVERHEAD_BYTES;
     this.cacheReply(request, message.seq, message.at);
   }
 
@@ -534,21 +536,22 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     });
   }
 
-  /** Shrinks the file by one step if it is large and mostly empty. Returns whether it shrank. */
+  /** Once much of the file is empty, shrinks it by one step per call. Returns whether more follow. */
   #vacuumStep(): boolean {
     const { emptyPages, totalPages } = this.#statements.space.get() as {
       emptyPages: number;
       totalPages: number;
     };
-    if (
-      emptyPages < VACUUM_THRESHOLD_PAGES || emptyPages < totalPages / 2 ||
-      this.file.space.isLowOnSpace
-    ) {
-      return false;
+    if (this.file.space.isLowOnSpace) return false;
+    if (this.#excessPages === 0) {
+      const excessPages = emptyPages - Math.ceil(SPARE_FACTOR * this.#recentBytes / PAGE_BYTES);
+      this.#recentBytes = 0;
+      if (excessPages < Math.max(MIN_VACUUM_PAGES, totalPages / 8)) return false;
+      this.#excessPages = excessPages;
     }
-    this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${PAGES_PER_VACUUM})`));
-    // If another program has rewritten the file, it may be impossible to shrink.
-    return (this.#statements.space.get()!.emptyPages as number) < emptyPages;
+    this.file.transact(() => this.#excessPages = vacuumStep(this.#db, this.#excessPages));
+    this.file.checkpoint();
+    return this.#excessPages > 0;
   }
 }
 

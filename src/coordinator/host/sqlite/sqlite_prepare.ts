@@ -12,7 +12,7 @@ import { requireWritable, toFileError } from "./sqlite_errors.ts";
 import {
   inspectStoreFiles,
   isOpenInProcess,
-  lockWal,
+  lockWalLocally,
   type StoreInspection,
 } from "./sqlite_inspect.ts";
 
@@ -40,7 +40,7 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   const inspection = inspectStoreFiles(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
   const { realPath, hasStore, incomplete } = inspection;
   // A coordinator may still be running on a file that was deleted or overwritten.
-  using _lock = incomplete !== null || !hasStore ? lockWal(path) : null;
+  using _lock = incomplete !== null || !hasStore ? lockWalLocally(path) : null;
   const foreignWalPath = incomplete === "foreign-wal" ? moveWalAside(realPath) : null;
   const warnings = foreignWalPath === null ? [] : [
     `${path} was replaced, and ${path}-wal has changes of the previous file; it is kept as ${foreignWalPath}`,

@@ -5,6 +5,7 @@
  */
 
 import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { OwnedError } from "../../../os/ownership.ts";
 import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import type { StoreHistory } from "../../../persistent/protocol/store_history.ts";
@@ -14,10 +15,12 @@ import {
   probeWritable,
   StoreError,
   toStoreError,
+  transientError,
 } from "./sqlite_errors.ts";
 import {
   inspectStoreFiles,
   isOpenInProcess,
+  ownershipOf,
   type StoreInspection,
   trackOpen,
 } from "./sqlite_inspect.ts";
@@ -33,7 +36,7 @@ import {
   type StoreMetadata,
   withoutUnrecordedGaps,
 } from "./sqlite_queries.ts";
-import { readFormat } from "./sqlite_schema.ts";
+import { hasRollbackJournal, isStoreFile, readFormat } from "./sqlite_schema.ts";
 import {
   isCopyOfRunningStore,
   openMainFile,
@@ -93,20 +96,26 @@ export class SqliteReader implements Disposable {
    * incomplete copy that isn't accepted, or an older coordinator has locked it.
    */
   static open(path: string, options: SqliteReaderOptions = {}): SqliteReader {
+    using resources = new DisposableStack();
     try {
+      resources.use(claimToRead(path));
       const inspection = inspectStoreFiles(
         path,
         options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : [],
       );
       if (!inspection.hasStore) throw new StoreError(`${path}: no such store`);
-      return new SqliteReader(path, inspection, options);
+      return new SqliteReader(path, inspection, options, resources);
     } catch (error) {
       throw toStoreError(error, path);
     }
   }
 
-  private constructor(path: string, inspection: StoreInspection, options: SqliteReaderOptions) {
-    using resources = new DisposableStack();
+  private constructor(
+    path: string,
+    inspection: StoreInspection,
+    options: SqliteReaderOptions,
+    resources: DisposableStack,
+  ) {
     this.db = resources.use(connect(inspection, options));
     resources.use(trackOpen(path));
     if (!this.db.isTransaction) this.db.exec("BEGIN");
@@ -251,6 +260,23 @@ export class SqliteReader implements Disposable {
       throw toStoreError(error, this.#path);
     }
   }
+}
+
+/**
+ * Even a reader writes the WAL's index, and may checkpoint, so it must see the locks of the store's
+ * coordinator, or keep other machines out. A backup has no WAL.
+ */
+function claimToRead(path: string): Disposable | null {
+  if (isOpenInProcess(path) || !isStoreFile(path) || hasRollbackJournal(path)) return null;
+  const ownership = ownershipOf(path);
+  try {
+    if (ownership.inspect() !== "same-locks") ownership.claim();
+  } catch (error) {
+    // This is transient, since a check would otherwise count it as damage.
+    if (error instanceof OwnedError) throw transientError(path, error.message);
+    // The folder is read-only or full, which must not prevent a backup.
+  }
+  return ownership;
 }
 
 function connect(

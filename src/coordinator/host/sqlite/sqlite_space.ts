@@ -5,6 +5,7 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
+import { vacuumPages } from "../../../os/sqlite_vacuum.ts";
 import { type DiskReserve, fileSizeLimit, RESERVE_BYTES } from "./sqlite_reserve.ts";
 import { readPragma } from "./sqlite_schema.ts";
 
@@ -216,7 +217,7 @@ export class DiskSpace {
     if (freePages === 0) return false;
     this.#reserve.release();
     try {
-      this.#file.commit(() => this.#file.db.exec(`PRAGMA incremental_vacuum(${PAGES_PER_SHRINK})`));
+      this.#file.commit(() => vacuumPages(this.#file.db, PAGES_PER_SHRINK));
     } catch {
       return false; // The caller reports the lack of space.
     }

@@ -7,6 +7,8 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { describeFileError } from "../../../os/files.ts";
+import { type Ownership, OWNERSHIP_LOST } from "../../../os/ownership.ts";
 import { WAL_POSITION_QUERY, type WalPosition } from "../../../os/sqlite_checkpoint.ts";
 import { StoreLostError } from "./sqlite_guard.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
@@ -23,6 +25,7 @@ export class Transactions {
   readonly #db: DatabaseSync;
   readonly #path: string;
   readonly #realPath: string;
+  readonly #ownership: Ownership | null;
   readonly #statements: Readonly<Record<"begin" | "commit" | "version" | "wal", StatementSync>>;
   /** SQLite's `data_version`, which changes when another connection writes to the store. */
   #dataVersion: number;
@@ -34,10 +37,11 @@ export class Transactions {
   #isWalPositionStale = false;
 
   /** @param realPath The store's path without symbolic links. */
-  constructor(db: DatabaseSync, path: string, realPath: string) {
+  constructor(db: DatabaseSync, path: string, realPath: string, ownership: Ownership | null) {
     this.#db = db;
     this.#path = path;
     this.#realPath = realPath;
+    this.#ownership = ownership;
     this.#statements = {
       begin: db.prepare("BEGIN IMMEDIATE"),
       commit: db.prepare("COMMIT"),
@@ -53,8 +57,12 @@ export class Transactions {
     return this.#walPosition;
   }
 
-  /** Runs `write` in the open transaction or a new one, and commits it. If that fails, nothing is stored. */
+  /**
+   * Runs `write` in the open transaction or a new one, and commits it. If that fails, nothing is
+   * stored, unless the store is lost.
+   */
   commit(write: () => void): void {
+    this.verifyOwnership();
     this.begin();
     try {
       write();
@@ -65,6 +73,18 @@ export class Transactions {
     } finally {
       this.#isWalPositionStale = true;
     }
+    try {
+      this.verifyOwnership(); // A new owner may have read the store before this commit arrived.
+    } catch (error) {
+      throw this.lostError ??= new StoreLostError(this.#path, describeFileError(error), false);
+    }
+  }
+
+  /** @throws {StoreLostError} if another process has claimed the store. */
+  verifyOwnership(): void {
+    // `FileGuard` detects an owner that has come and gone while the owner file was missing.
+    if (this.#ownership === null || this.#ownership.isHeld || this.#ownership.tryRestore()) return;
+    throw this.lostError = new StoreLostError(this.#path, OWNERSHIP_LOST, false);
   }
 
   /**

@@ -3,8 +3,9 @@
 import { dirname, join, resolve } from "node:path";
 import { crc32 } from "node:zlib";
 import { syncFolderSync } from "../../../os/durable_file.ts";
-import type { FileLock } from "../../../os/file_lock.ts";
 import { makeFolders } from "../../../os/new_paths.ts";
+import { OWNERSHIP_LOST } from "../../../os/ownership.ts";
+import { TransientError } from "../../../os/transient_error.ts";
 import { CopyDetector } from "../../protocol/durable/copy_detector.ts";
 import type {
   DurableStore,
@@ -16,6 +17,7 @@ import { CommitMarker, readCommitMarker } from "./commit_marker.ts";
 import {
   COMMIT_INDEX_FILE,
   DATABASE_FILE,
+  type DirectoryLock,
   lockDirectory,
   MARKER_FILE,
   verifyDirectory,
@@ -25,11 +27,15 @@ import { openSentinelFolder } from "./sentinel_files.ts";
 import { BadSnapshotError, SnapshotFiles } from "./snapshot_files.ts";
 import { Damage, toStorageError } from "./storage_errors.ts";
 
+/** How often to look for space that can be returned, and the pause between the steps that do. */
+const SHRINK_INTERVAL_MS = 1000;
+const SHRINK_PAUSE_MS = 10;
+
 export class DataDirectory implements DurableStore {
   /** As the user gave it, for messages. */
   readonly #name: string;
   readonly #path: string;
-  readonly #lock: FileLock;
+  readonly #lock: DirectoryLock;
   readonly #database: LogDatabase;
   readonly #marker: CommitMarker;
   readonly #copyDetector: CopyDetector;
@@ -40,6 +46,9 @@ export class DataDirectory implements DurableStore {
   #hasCheckedFiles = false;
   #hasStateChanged = false;
   #hasFailed = false;
+  #shrinkTimer: ReturnType<typeof setTimeout> | undefined;
+  /** A failure in the timer, which the next call reports. */
+  #shrinkError: unknown = null;
 
   readonly isCopy: boolean;
   readonly commitIndex: number;
@@ -61,26 +70,32 @@ export class DataDirectory implements DurableStore {
   /** Like `open`, but a missing directory is an error. */
   static openExisting(name: string): DataDirectory {
     const path = resolve(name);
-    let lock: FileLock | undefined;
+    let lock: DirectoryLock | undefined;
     try {
       lock = lockDirectory(path);
+      lock.ownership.claim();
       return new DataDirectory(name, path, lock);
     } catch (error) {
-      lock?.release();
+      lock?.[Symbol.dispose]();
       throw toStorageError(name, error);
     }
   }
 
-  private constructor(name: string, path: string, lock: FileLock) {
+  private constructor(name: string, path: string, lock: DirectoryLock) {
     this.#name = name;
     this.#path = path;
     this.#lock = lock;
     this.#snapshots = new SnapshotFiles(path);
     verifyDirectory(path, this.#snapshots);
+    this.#verifyOwnership();
     this.#snapshots.cleanUp();
     this.#marker = new CommitMarker(join(path, MARKER_FILE));
     try {
-      this.#database = new LogDatabase(join(path, DATABASE_FILE), "write");
+      this.#database = new LogDatabase(
+        join(path, DATABASE_FILE),
+        "write",
+        () => this.#verifyOwnership(),
+      );
     } catch (error) {
       this.#marker.close();
       throw error;
@@ -100,6 +115,8 @@ export class DataDirectory implements DurableStore {
     if (stored === null) syncFolderSync(dirname(path));
     this.#fileIdentity = this.#identify(DATABASE_FILE);
     this.#walIdentity = this.#identify(`${DATABASE_FILE}-wal`);
+    lock.ownership.markRecovered();
+    this.#scheduleShrink(SHRINK_INTERVAL_MS);
   }
 
   /** The absolute path. */
@@ -137,15 +154,15 @@ export class DataDirectory implements DurableStore {
   }
 
   truncate(index: number): void {
-    this.#attempt(() => this.#database.truncate(index));
+    this.#change(() => this.#database.truncate(index));
   }
 
   prune(index: number): boolean {
-    return this.#attempt(() => this.#database.prune(index));
+    return this.#change(() => this.#database.prune(index));
   }
 
   reset(index: number): void {
-    this.#attempt(() => this.#database.reset(index));
+    this.#change(() => this.#database.reset(index));
   }
 
   sync(): void {
@@ -174,11 +191,11 @@ export class DataDirectory implements DurableStore {
   }
 
   resumeDownload(snapshot: SnapshotInfo): number {
-    return this.#attempt(() => this.#snapshots.resumeDownload(snapshot));
+    return this.#change(() => this.#snapshots.resumeDownload(snapshot));
   }
 
   appendDownload(bytes: Uint8Array): void {
-    this.#attempt(() => this.#snapshots.appendDownload(bytes));
+    this.#change(() => this.#snapshots.appendDownload(bytes));
   }
 
   finishDownload(): boolean {
@@ -186,7 +203,7 @@ export class DataDirectory implements DurableStore {
   }
 
   publishSnapshot(snapshot: SnapshotInfo, source: "download" | "program"): void {
-    this.#attempt(() => this.#snapshots.publish(snapshot, source));
+    this.#change(() => this.#snapshots.publish(snapshot, source));
   }
 
   syncFolder(): void {
@@ -194,7 +211,7 @@ export class DataDirectory implements DurableStore {
   }
 
   keepSnapshots(snapshots: readonly SnapshotInfo[]): void {
-    this.#attempt(() => this.#snapshots.keep(snapshots));
+    this.#change(() => this.#snapshots.keep(snapshots));
   }
 
   /** Returns the absolute path of a published snapshot. */
@@ -204,7 +221,7 @@ export class DataDirectory implements DurableStore {
 
   /** Returns the absolute path at which the program may write its next snapshot. */
   newSnapshotPath(): string {
-    return this.#attempt(() => this.#snapshots.newPath());
+    return this.#change(() => this.#snapshots.newPath());
   }
 
   /**
@@ -218,6 +235,7 @@ export class DataDirectory implements DurableStore {
     content: Uint8Array | null,
   ): Promise<SnapshotFile> {
     try {
+      this.#verifyOwnership();
       return await this.#snapshots.prepare(format, content);
     } catch (error) {
       if (error instanceof BadSnapshotError) throw error;
@@ -232,14 +250,15 @@ export class DataDirectory implements DurableStore {
    * @throws {StorageError} if the last checkpoint fails, unless an earlier call has failed.
    */
   async close(): Promise<void> {
+    clearTimeout(this.#shrinkTimer);
     await this.#snapshots.close();
     try {
-      if (!this.#hasFailed) this.#attempt(() => this.#database.finish());
+      if (!this.#hasFailed) this.#change(() => this.#database.finish());
     } finally {
-      this.#database.close();
+      this.#lock.ownership.close(this.#database);
       this.#marker.close();
       this.#commitIndexMarker?.close();
-      this.#lock.release();
+      this.#lock[Symbol.dispose]();
     }
   }
 
@@ -250,11 +269,37 @@ export class DataDirectory implements DurableStore {
 
   #attempt<Result>(action: () => Result): Result {
     try {
+      if (this.#shrinkError !== null) throw this.#shrinkError;
       return action();
     } catch (error) {
       this.#hasFailed = true;
       throw toStorageError(this.#name, error);
     }
+  }
+
+  /** Like `#attempt`, for an action that would damage the directory of a new owner. */
+  #change<Result>(action: () => Result): Result {
+    return this.#attempt(() => {
+      this.#verifyOwnership();
+      return action();
+    });
+  }
+
+  #verifyOwnership(): void {
+    if (!this.#lock.ownership.isHeld) throw new TransientError(OWNERSHIP_LOST);
+  }
+
+  #scheduleShrink(delayMs: number): void {
+    this.#shrinkTimer = setTimeout(() => {
+      if (this.#hasFailed) return;
+      try {
+        const hasMore = this.#database.shrink(() => this.sync());
+        this.#scheduleShrink(hasMore ? SHRINK_PAUSE_MS : SHRINK_INTERVAL_MS);
+      } catch (error) {
+        this.#shrinkError = error;
+      }
+    }, delayMs);
+    Deno.unrefTimer(this.#shrinkTimer);
   }
 
   /** The inode is enough, since that of an open file can't be reused. */

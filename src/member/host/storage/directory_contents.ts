@@ -2,7 +2,8 @@
 
 import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
-import { type FileLock, tryLockPath } from "../../../os/file_lock.ts";
+import { tryLockPath } from "../../../os/file_lock.ts";
+import { Ownership } from "../../../os/ownership.ts";
 import { PAGE_BYTES, readAt, readWal } from "../../../os/sqlite_wal.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import type { MemberState } from "../../protocol/durable/store.ts";
@@ -14,6 +15,7 @@ import { Damage } from "./storage_errors.ts";
 export const DATABASE_FILE = "member.db";
 export const MARKER_FILE = "member.commits";
 export const COMMIT_INDEX_FILE = "mpcomm-commit-index";
+const OWNER_FILE = "mpcomm-owner";
 
 /** The write and read versions in SQLite's header, and their value with a write-ahead log. */
 const VERSIONS_OFFSET = 18;
@@ -36,16 +38,27 @@ export interface DirectoryContents {
 
 export class DirectoryInUseError extends TransientError {}
 
+export interface DirectoryLock extends Disposable {
+  /** Unclaimed at first. A writer must claim it. */
+  readonly ownership: Ownership;
+}
+
 /**
- * Takes the directory's lock, which lasts until it is released or the process exits.
+ * Takes the directory's lock, which lasts until it is disposed of or the process exits.
  *
  * @throws {DirectoryInUseError} if another process has it.
+ * @throws {OwnedError} if another machine may be using the directory.
  */
-export function lockDirectory(path: string): FileLock {
+export function lockDirectory(path: string): DirectoryLock {
   if (!Deno.statSync(path).isDirectory) throw new Error("it isn't a directory");
-  const lock = tryLockPath(path);
+  using cleanup = new DisposableStack();
+  const lock = cleanup.use(tryLockPath(path));
   if (lock === null) throw new DirectoryInUseError("another process is using it");
-  return lock;
+  const realPath = Deno.realPathSync(path);
+  const ownership = new Ownership(join(realPath, OWNER_FILE), join(realPath, DATABASE_FILE));
+  cleanup.use(ownership).inspect();
+  const resources = cleanup.move();
+  return { ownership, [Symbol.dispose]: () => resources.dispose() };
 }
 
 /**

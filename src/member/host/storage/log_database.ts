@@ -19,6 +19,7 @@ import {
   NO_AUTOMATIC_CHECKPOINTS,
   WAL_POSITION_QUERY,
 } from "../../../os/sqlite_checkpoint.ts";
+import { MIN_VACUUM_PAGES, vacuumStep } from "../../../os/sqlite_vacuum.ts";
 import { LOCKLESS_VFS, PAGE_BYTES } from "../../../os/sqlite_wal.ts";
 import { decodeStoredState, encodeStoredState, type StoredState } from "../../wire/stored_state.ts";
 import { Damage } from "./storage_errors.ts";
@@ -34,6 +35,9 @@ const TABLES: readonly string[] = [
   "CREATE TABLE state (id INTEGER PRIMARY KEY, data, checksum)",
   "CREATE TABLE batches (last INTEGER PRIMARY KEY, first, start_offset, checksum, data)",
 ];
+
+/** It takes effect only in an empty file, or through a `VACUUM`. */
+const AUTO_VACUUM = "PRAGMA auto_vacuum = INCREMENTAL";
 
 const SCHEMA = `
   PRAGMA application_id = ${APPLICATION_ID};
@@ -59,6 +63,12 @@ const MAX_WAL_PAGES = 8 * CHECKPOINT_PAGES;
  * commit. So it is asked once per this many bytes of entries, where each commit adds a page.
  */
 const WAL_CHECK_BYTES = 16 * PAGE_BYTES;
+
+/**
+ * A log is pruned up to the snapshot before the last, so it regrows to about twice its size. While
+ * it grows, this many free pages are kept for each page in use.
+ */
+const SPARE_PAGE_FACTOR = 2;
 
 /** A batch ends at this size, so that reading an entry never reads much else. */
 const BATCH_BYTES = 64 * 1024;
@@ -108,6 +118,7 @@ export class NewerFormatError extends Error {}
 export class LogDatabase {
   readonly #path: string;
   readonly #database: DatabaseSync;
+  readonly #verifyOwnership: () => void;
   /** The write-ahead log, once there has been a commit. */
   #wal: Deno.FsFile | undefined;
   readonly #statements = new Map<string, StatementSync>();
@@ -120,6 +131,9 @@ export class LogDatabase {
   #urgentUntil = 0;
   #isInTransaction = false;
   #isStateDirty = false;
+  /** The last index when `shrink` last looked for free pages, and how many it has yet to remove. */
+  #lastIndexAtCheck = -1;
+  #excessPages = 0;
 
   /** Null in a new database. */
   stored: StoredState | null = null;
@@ -127,8 +141,11 @@ export class LogDatabase {
   /**
    * Opens the database. For writing, also creates it, and syncs what an earlier process
    * has left in the page cache.
+   *
+   * @param verifyOwnership Throws if another process has claimed the directory.
    */
-  constructor(path: string, mode: OpenMode) {
+  constructor(path: string, mode: OpenMode, verifyOwnership: () => void = () => {}) {
+    this.#verifyOwnership = verifyOwnership;
     this.#path = path;
     const isReadOnly = mode !== "write";
     if (!isReadOnly) createDatabaseFile(path);
@@ -138,9 +155,12 @@ export class LogDatabase {
       // This keeps the index of the write-ahead log in memory.
       database.exec("PRAGMA locking_mode = EXCLUSIVE");
       if (!isReadOnly) {
+        // Preparing it is enough for a new file. Running it would write the first page twice.
+        database.prepare(AUTO_VACUUM);
         database.exec(`
           PRAGMA page_size = ${PAGE_BYTES};
           PRAGMA journal_mode = WAL;
+          PRAGMA journal_size_limit = ${MAX_WAL_PAGES * PAGE_BYTES};
           PRAGMA synchronous = NORMAL;
           PRAGMA fullfsync = ON;
           ${NO_AUTOMATIC_CHECKPOINTS};
@@ -152,6 +172,7 @@ export class LogDatabase {
         this.#begin();
         database.exec(SCHEMA);
       }
+      if (!isReadOnly && this.stored !== null && this.#pragma("auto_vacuum") === 0) this.#rebuild();
     } catch (error) {
       database.close();
       throw error;
@@ -210,7 +231,9 @@ export class LogDatabase {
     this.#openBytes += entry.length;
     this.#head.last++;
     this.#head.endOffset += entry.length;
-    if (this.#openBytes >= BATCH_BYTES) this.#closeBatch();
+    if (this.#openBytes < BATCH_BYTES) return;
+    this.#verifyOwnership(); // SQLite writes a large transaction before its commit.
+    this.#closeBatch();
   }
 
   read(index: number, maxBytes: number): Uint8Array[] {
@@ -280,6 +303,7 @@ export class LogDatabase {
       this.#isStateDirty = false;
     }
     if (!this.#isInTransaction) return false;
+    this.#verifyOwnership();
     this.#head.commits++;
     const { commits, first, last, endOffset } = this.#head;
     const fields = [commits, first, last, endOffset];
@@ -290,8 +314,36 @@ export class LogDatabase {
     this.#wal ??= Deno.openSync(`${this.#path}-wal`, { write: true });
     syncFileSync(this.#wal, `${this.#path}-wal`, "data");
     this.#isInTransaction = false;
+    this.#verifyOwnership(); // A new owner may have read the log before this commit arrived.
     this.#checkpointIfDue();
     return true;
+  }
+
+  /**
+   * Returns some unneeded space to the file system, unless changes await their commit. Call it
+   * about once per second, and again soon if it returns true.
+   *
+   * @param commit Must call {@linkcode commit}.
+   */
+  shrink(commit: () => void): boolean {
+    if (this.#isInTransaction || this.#isStateDirty || this.#openEntries.length > 0) return false;
+    if (this.#excessPages === 0) {
+      const freePages = this.#pragma("freelist_count");
+      const isIdle = this.#head.last === this.#lastIndexAtCheck;
+      this.#lastIndexAtCheck = this.#head.last;
+      if (isIdle) this.#truncateLargeWal();
+      const sparePages = isIdle ? 0 : SPARE_PAGE_FACTOR * (this.#pragma("page_count") - freePages);
+      if (freePages - sparePages < MIN_VACUUM_PAGES || this.#pragma("auto_vacuum") === 0) {
+        return false;
+      }
+      this.#excessPages = freePages - sparePages;
+    }
+    this.#verifyOwnership();
+    this.#begin();
+    this.#excessPages = vacuumStep(this.#database, this.#excessPages);
+    commit();
+    checkpoint(this.#database, "PASSIVE");
+    return this.#excessPages > 0;
   }
 
   /** Drops what hasn't been committed, and runs the checkpoint whose failure `close` would hide. */
@@ -315,10 +367,29 @@ export class LogDatabase {
     if (walPages >= maxPages) checkpoint(this.#database, "PASSIVE");
   }
 
+  #truncateLargeWal(): void {
+    if ((this.#wal?.statSync().size ?? 0) < MIN_VACUUM_PAGES * PAGE_BYTES) return;
+    this.#verifyOwnership();
+    checkpoint(this.#database, "TRUNCATE");
+  }
+
+  /** Lets the database of an earlier release shrink, by rewriting it in one transaction. */
+  #rebuild(): void {
+    try {
+      this.#database.exec(`${AUTO_VACUUM}; VACUUM`);
+    } catch {
+      // There is no space for a copy of the log. The database is usable, and the next start retries.
+    }
+    checkpoint(this.#database, "TRUNCATE");
+  }
+
+  #pragma(name: string): number {
+    return this.#statement(`PRAGMA ${name}`).get()![name] as number;
+  }
+
   #hasSchema(): boolean {
-    const pragma = (name: string) => this.#statement(`PRAGMA ${name}`).get()![name] as number;
-    const [applicationId, format] = [pragma("application_id"), pragma("user_version")];
-    if (applicationId === 0 && format === 0 && pragma("schema_version") === 0) return false;
+    const [applicationId, format] = [this.#pragma("application_id"), this.#pragma("user_version")];
+    if (applicationId === 0 && format === 0 && this.#pragma("schema_version") === 0) return false;
     if (applicationId !== APPLICATION_ID || format < 1) {
       throw new Damage(`${basename(this.#path)} isn't the database of a member`);
     }

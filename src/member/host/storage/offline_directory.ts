@@ -17,7 +17,7 @@ import { SnapshotFiles } from "./snapshot_files.ts";
 import { describeDamage, toStorageError } from "./storage_errors.ts";
 
 const MEMBER_FILE_PATTERN =
-  /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted|commit)-.+)$/;
+  /^(member\.(db(-wal|-journal)?|commits)|commit-\d+|snapshot-\d+-[\da-f]{8}|mpcomm-(new|download|deleted|commit)-.+|mpcomm-owner(\.new)?)$/;
 
 /** What an intact directory holds, with positions instead of indexes. */
 export interface StoredMember {

@@ -1,6 +1,7 @@
 /** Turns failures of a data directory into errors of one line that name it, and say what to do. */
 
 import { describeFileError } from "../../../os/files.ts";
+import { OwnedError } from "../../../os/ownership.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import { StorageError } from "../../protocol/durable/store.ts";
 
@@ -32,6 +33,9 @@ export function toStorageError(directory: string, cause: unknown): StorageError 
       `${directory} is damaged: ${damage}. If a majority of the other members is intact, move ` +
         "this directory aside, and start with an empty one",
     );
+  }
+  if (cause instanceof OwnedError) {
+    return new StorageError("failed", `${directory}: ${cause.message}`, { cause });
   }
   const known = SQLITE_FAILURES.find(([pattern]) => pattern.test((cause as Error).message));
   if (known === undefined) {

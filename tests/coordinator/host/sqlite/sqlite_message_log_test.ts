@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
-import { blockThread } from "../../../../src/os/pause.ts";
 import type { MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
 import { ioTest } from "../../../permissions.ts";
 import { testWith } from "../../../requirements.ts";
@@ -174,10 +173,11 @@ withStore("a file that has become mostly empty is shortened", (path) => {
       store(log, 1, 1_000_000);
     }
     log.prune(29, 0);
-    while (log.clean()) blockThread(1); // Another thread checkpoints.
+    // The first cleanup keeps the space, since the store has just been busy.
+    for (let cleanup = 0; cleanup < 2; cleanup++) while (log.clean());
   }
   const { size } = Deno.statSync(path);
-  assert.ok(size < 20_000_000, `${size} bytes are left`);
+  assert.ok(size < 2_000_000, `${size} bytes are left`);
 });
 
 /** A copy of a store that the code of commit b6ae84b wrote. */

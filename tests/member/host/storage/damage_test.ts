@@ -133,7 +133,7 @@ for (const ending of ["killed", "closed"] as const) {
         else damaged.set(name, content);
         try {
           const outcome = await tryFiles(path, damaged, contents);
-          if (name === "member.commits") assert.equal(outcome, "harmless");
+          if (["member.commits", "mpcomm-owner"].includes(name)) assert.equal(outcome, "harmless");
         } catch (error) {
           failures.push(`${name}, ${accident}: ${error.message.slice(0, 150)}`);
         }

@@ -270,7 +270,7 @@ testWith("POSIX files")("a member notices that its files are deleted or replaced
       accident(`${folder}/a`);
       await delay(SENTINEL_INTERVAL_MS + 10);
       directory.append(bytesOf(2, 10));
-      assert.throws(() => directory.sync(), { kind: "damaged", message: /while in use/ });
+      assert.throws(() => directory.sync(), { message: /deleted.* or replaced while in use/ });
       await directory.close();
     }
   }
