@@ -131,7 +131,8 @@ function describeRisk(names: readonly string[], survey: GroupSurvey): string {
   const hasState = survey.responders.some(({ status }) => status.view !== null || status.position);
   const lossRisk = hasState
     ? `messages that only ${formattedNames} delivered are lost`
-    : "no reachable process has the group's state, so the group may restart with an empty state";
+    : "no reachable process has the group's state, so the state is lost, and the group " +
+      "restarts only with --bootstrap always";
   return `${splitRisk}; ${lossRisk}`;
 }
 

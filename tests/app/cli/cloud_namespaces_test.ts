@@ -63,7 +63,7 @@ function startNode(cloud: NamedMachines, command: string, place: number): Runnin
   const more = {
     "gossip": ` --add ${other}`,
     "tokenring": ` --start --state ${state}`,
-    "member --data": ` ${state}`,
+    "member --data": ` ${state} --replace`,
   }[command] ?? "";
   return start(
     cloud,

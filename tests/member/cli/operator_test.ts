@@ -212,9 +212,9 @@ testWithStopped("a lost member can be removed at the manager while no member run
   const { code, health } = await members.status();
   assert.deepEqual([code, health], [1, "down"]);
   const removal = await members.run("remove", ["a", "--yes"]);
-  assert.match(removal.stderr, /may restart with an empty state/);
+  assert.match(removal.stderr, /restarts only with --bootstrap always/);
   assert.equal(removal.stdout, "Removed a at the manager\nNo member is running\n");
-  await untilView(members.start("b"), "b");
+  await untilView(members.start("b", ["--bootstrap", "always"]), "b");
 });
 
 ioTest("a removal spares the replacement that it names, even if that is unreachable", async () => {
