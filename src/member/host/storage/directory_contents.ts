@@ -83,7 +83,19 @@ export function verifyDirectory(path: string, snapshots: SnapshotFiles): Directo
   }
   // A marker may be torn, but it is empty until the first commit.
   if (commitCount === 0 && markerBytes > 0) throw foreignFileError(MARKER_FILE);
+  if (commitCount === 0 && hasTracesOfCommits(path)) {
+    throw new Damage(`${DATABASE_FILE} is missing or empty, but a member has used the directory`);
+  }
   return contents;
+}
+
+/** A new directory has no commit index, and its sentinel is `commit-1`; see `CopyDetector`. */
+function hasTracesOfCommits(path: string): boolean {
+  return existsSync(join(path, COMMIT_INDEX_FILE)) ||
+    [...Deno.readDirSync(path)].some(({ name, isFile }) =>
+      isFile && Number(/^commit-(\d+)$/.exec(name)?.[1]) > 1 &&
+      Deno.readTextFileSync(join(path, name)).startsWith("mpcomm member")
+    );
 }
 
 function foreignFileError(name: string): Error {

@@ -143,6 +143,22 @@ for (const ending of ["killed", "closed"] as const) {
   });
 }
 
+ioTest("a directory that has lost its database and its count of commits isn't new", async () => {
+  for (const accident of ["deleted", "emptied"]) {
+    using folder = new TemporaryFolder();
+    const directory = createDirectory(`${folder}`);
+    directory.saveState({ ...STATE, startCount: 2 });
+    directory.sync();
+    if (accident === "emptied") directory.saveCommitIndex(0);
+    await directory.close();
+    for (const name of readFiles(`${folder}`).keys()) {
+      if (accident === "emptied") Deno.truncateSync(`${folder}/${name}`);
+      else if (name.startsWith("member.")) Deno.removeSync(`${folder}/${name}`);
+    }
+    assert.throws(() => DataDirectory.open(`${folder}`), { kind: "damaged" }, accident);
+  }
+});
+
 ioTest("a torn commit is dropped, and isn't damage", async () => {
   using folder = new TemporaryFolder();
   const path = String(folder);
