@@ -74,3 +74,22 @@ ioTest("a queued message with an unknown outcome is reported, and the rest is se
   ]);
   assert.equal(code, 1);
 });
+
+for (const hasOtherSession of [false, true]) {
+  const outcome = hasOtherSession ? "unknown after a session without its queue" : "known";
+
+  ioTest(`the outcome of a queued message in doubt is ${outcome}`, async () => {
+    await using group = await startGroup(null);
+    const path = `${group.logPath}.queue`;
+    await group.run("join; disconnect; msend one; msend two; quit");
+    const inDoubt = Deno.readTextFileSync(path).replace(/^-.*\n-/m, "?");
+    // The queue's next session sends only the first message.
+    Deno.writeTextFileSync(path, Deno.readTextFileSync(path).replace(/^.*two\n/m, ""));
+    await group.run("join; quit");
+    if (hasOtherSession) await group.run("join; quit");
+    await group.evictAnswers();
+    Deno.writeTextFileSync(path, inDoubt);
+    const { code } = await group.run("join; quit");
+    assert.deepEqual([code, group.log.lastSeq], hasOtherSession ? [1, 1] : [0, 2]);
+  });
+}
