@@ -240,7 +240,12 @@ export class ManagerServer {
     if (request.type === "register" || this.#hasSaveFailed || serializeGroup() !== previousState) {
       this.#hasSaveFailed = !this.#store.save(this.#registry.stored);
     }
-    return reply;
+    // After a restart, the manager wouldn't know this process, and might let a second group start.
+    const isNewcomer = request.type === "register" && request.view === undefined &&
+      groupOf(request) !== null;
+    if (!this.#hasSaveFailed || !isNewcomer || reply.type !== "registered") return reply;
+    releaseLease(this.#issuer, { ...request, type: "deregister", lease: reply.lease }, this.#now());
+    return { type: "error", reason: "It can't write its state file, so it admits no new members" };
   }
 
   #handleRequest(request: ManagerRequest, source: RequestSource): ManagerReply {

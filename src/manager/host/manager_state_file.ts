@@ -109,8 +109,8 @@ export class ManagerStateFile implements GroupStore {
     } catch (error) {
       if (!this.#isFailing) {
         onWarning(
-          `${(error as Error).message}; if this manager is restarted, a chat or a group may be ` +
-            `started twice. ${remedy}`,
+          `${(error as Error).message}; this manager admits no new member to a chat or a group. ` +
+            remedy,
         );
       }
       this.#isFailing = true;

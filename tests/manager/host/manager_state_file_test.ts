@@ -108,30 +108,35 @@ testWith("POSIX files")(
   },
 );
 
-ioTest("a failure to write is reported once, and the next request tries again", async () => {
+ioTest("while writes fail, only a group's newcomers are refused", async () => {
   using folder = new TemporaryFolder();
-  const path = `${folder}/blocked/state.json`;
-  Deno.writeTextFileSync(`${folder}/blocked`, "");
+  const path = `${folder}/volume/state.json`;
   const warnings: string[] = [];
   await using manager = await listen(stateFile(path, { onWarning: (line) => warnings.push(line) }));
   const { lease } = await register(manager, "g/a", 1);
-  await register(manager, "g/b", 2);
-  assert.match(warnings.join("\n"), /^Cannot write .*may be started twice.*XDG_STATE_HOME/);
+  Deno.removeSync(`${folder}/volume`, { recursive: true });
+  Deno.writeTextFileSync(`${folder}/volume`, "");
+  for (const name of ["g/b", "h/a"]) {
+    await assert.rejects(register(manager, name, 2), /refused: It can't write its state file/);
+  }
+  assert.match(warnings.join("\n"), /^Cannot write .*admits no new member.*XDG_STATE_HOME.*$/);
   assert.equal(manager.stats.isUnsaved, true);
+  assert.deepEqual(manager.members().map(({ name }) => name), ["g/a"]);
+  const renewal = await sendManagerRequest(manager.address, { type: "renew", name: "g/a", lease });
+  assert.equal(renewal.type, "renewed");
 
-  Deno.removeSync(`${folder}/blocked`);
-  await sendManagerRequest(manager.address, { type: "renew", name: "g/a", lease });
-  assert.match(warnings[1]!, /is up to date again/);
+  Deno.removeSync(`${folder}/volume`);
+  await register(manager, "g/b", 2);
   assert.equal(manager.stats.isUnsaved, false);
   assert.equal(stateFile(path).load()[0]!.processes.length, 2);
 });
 
-ioTest("without a home, the first group of programs brings a warning", async () => {
+ioTest("without a home, the first group of programs is refused", async () => {
   const warnings: string[] = [];
   await using manager = await listen(stateFile(null, { onWarning: (line) => warnings.push(line) }));
   await register(manager, "peer", 1);
   assert.equal(warnings.length, 0);
-  await register(manager, "g/a", 2);
+  await assert.rejects(register(manager, "g/a", 2), /can't write its state file/);
   assert.match(warnings[0]!, /^HOME isn't set/);
 });
 
