@@ -3,7 +3,7 @@
  *
  * The user of the database records itself in an owner file, by an exclusive create, which a file
  * server decides. It checks that the file is still its own before and after each commit. So a
- * process that has been replaced, by mistake or by an operator, acknowledges nothing more.
+ * process that has been replaced, by an operator or by a clone of its machine, acknowledges nothing more.
  *
  * The caller's own lock excludes the processes that see it. The owner file is only for the others.
  */
@@ -136,7 +136,8 @@ export class Ownership implements Disposable {
 
   [Symbol.dispose](): void {
     try {
-      if (this.#text !== null && this.#isCertainlyHeld) {
+      // Another process may have put this one's file back.
+      if (this.#text !== null && (this.isHeld || this.#read() === this.#text)) {
         if (this.#previousText) Deno.writeTextFileSync(this.#path, this.#previousText);
         else Deno.removeSync(this.#path);
       }

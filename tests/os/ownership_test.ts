@@ -110,6 +110,14 @@ ioTest("a store opens after a reboot, a power cut, or in a new container", () =>
   assert.ok(!existsSync(`${path}-owner`));
 });
 
+ioTest("an offline command leaves no owner file behind", () => {
+  using folder = new TemporaryFolder();
+  const path = `${folder}/store.db`;
+  SqliteMessageLog.open(path).close();
+  new ReplacedFile(path).release();
+  assert.ok(!existsSync(`${path}-owner`));
+});
+
 ioTest("a user's file with the name of the owner file is kept", () => {
   using folder = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/store-owner`, "Ada");
