@@ -102,6 +102,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   "neighbors": "gossip only among neighbors",
   "earlier": "marking of earlier rumors",
   "apart": "network isolation",
+  "restarts": "rolling restarts",
 
   // The workloads of `mpcomm test`
   "protocol": "protocol conformance",

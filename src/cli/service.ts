@@ -6,7 +6,7 @@
  * ```ts ignore
  * const parser = merge(object("Options", { ... }), serviceOptions, outputOptions);
  *
- * serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
+ * serve(terminal, authenticator, RING_METRICS, () => node.stats);
  * ```
  *
  * A command that becomes ready later, or whose readiness changes, calls {@linkcode serveMetrics}

@@ -1,7 +1,7 @@
 /** Upgrades a chat and a gossip network, whose nodes store nothing. */
 
 import { Chats, inViewOf, linesOf } from "../chat/cli/chats.ts";
-import { Gossips, heardBy, upOf } from "../gossip/cli/gossips.ts";
+import { Gossips, heardBy, untilReady } from "../gossip/cli/gossips.ts";
 import { poll } from "../waiter.ts";
 import {
   assertExactlyOnce,
@@ -36,29 +36,32 @@ export async function upgradeChat(upgrade: Upgrade, names = NAMES): Promise<void
   assertTotalOrder(load.histories);
 }
 
-export async function upgradeGossip(upgrade: Upgrade): Promise<void> {
+/** The first node adds nobody, so the others have to find it again. */
+export function upgradeGossipLine(upgrade: Upgrade): Promise<void> {
+  return upgradeGossip(upgrade, (name) => {
+    const previous = NAMES[NAMES.indexOf(name) - 1];
+    return previous === undefined ? ["--neighbors"] : ["--neighbors", "--add", previous];
+  });
+}
+
+function addingAll(name: string): string[] {
+  return ["--add", NAMES.filter((other) => other !== name).join()];
+}
+
+export async function upgradeGossip(upgrade: Upgrade, optionsOf = addingAll): Promise<void> {
   await using gossips = Gossips.of(...NAMES);
   using load = new MessageLoad(NAMES, (name) => {
-    const others = NAMES.filter((other) => other !== name);
-    const process = gossips.startProcess(name, "--add", others.join());
+    const process = gossips.startProcess(name, "--metrics", "127.0.0.1:0", ...optionsOf(name));
     return {
       process,
-      ready: () => process.prints(() => upOf(process).size === others.length),
+      ready: () => untilReady(process),
       request: (text) => `say ${text}`,
       delivered: () => heardBy(process),
       acknowledged: () => process.events("ok").length,
     };
   });
   await startAll(load.services);
-  await rollingUpgrade(upgrade, load.services, async () => {
-    // A restarted node is up as much as a second before anti-entropy brings it the earlier rumors.
-    await untilConverged(() =>
-      load.histories.map(({ name, acknowledged, delivered, isRunning }) => (
-        { name, acknowledged: isRunning ? 0 : acknowledged, delivered, isRunning }
-      ))
-    );
-    return await load.makeProgress();
-  });
+  await rollingUpgrade(upgrade, load.services, () => load.makeProgress());
   await load.finish();
   await untilConverged(() => load.histories);
   assertExactlyOnce(load.histories);

@@ -15,7 +15,7 @@ import { NATS_SERVER } from "../persistent/nats_cluster.ts";
 import { useTemporaryStateHome } from "../state_home.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { upgradeDurableMembers, upgradeManagedMembers, upgradeMembers } from "./member_scenes.ts";
-import { upgradeChat, upgradeGossip, upgradeLargeChat } from "./node_scenes.ts";
+import { upgradeChat, upgradeGossip, upgradeGossipLine, upgradeLargeChat } from "./node_scenes.ts";
 import { upgradePeers } from "./peer_scene.ts";
 import { upgradeCoordinator, upgradeReplicatedCoordinators } from "./persistent_scenes.ts";
 import { upgradeRing } from "./ring_scene.ts";
@@ -35,6 +35,7 @@ const SCENES: Readonly<Record<string, Scene>> = {
   "coordinators on NATS": upgradeReplicatedCoordinators,
   "token ring": upgradeRing,
   "gossip": upgradeGossip,
+  "a line of gossip neighbors": upgradeGossipLine,
 };
 
 /** Makes a scene's group a closed one, with a secret from the old executable. */

@@ -8,6 +8,7 @@ import { checkLatencyBounds } from "./latency.ts";
 import { checkIsolation, checkMembers, checkPeerEvents } from "./members.ts";
 import { checkNeighbors } from "./neighbors.ts";
 import { checkReachCounts } from "./reach_counts.ts";
+import { checkRestarts } from "./restarts.ts";
 import { checkAtMostOnce, checkIntegrity, checkQuiescence, checkSendLimits } from "./rumors.ts";
 import { checkSchedule } from "./schedule.ts";
 import { checkEventualDelivery, checkStoreContents } from "./stores.ts";
@@ -30,6 +31,7 @@ const CHECKS = [
   checkNeighbors,
   checkEarlierMarks,
   checkIsolation,
+  checkRestarts,
 ];
 
 /** Returns at most one violation per property, in the order of the properties. */

@@ -127,12 +127,12 @@ export class GossipSession {
     const [name = "", ...extraArgs] = args.trim().split(/\s+/);
     if (name === "") throw new UsageError("the node's name is missing: add NAME");
     if (extraArgs.length > 0) throw new UsageError("expected only one name");
-    const record = this.#node.report.peers.find((peer) => peer.name === name);
-    // A node that has left can be added again.
-    const addedNames = record?.state === "left" ? [] : [...this.#addedNames];
-    assertCanAdd(name, this.#machinesFile, addedNames);
+    const { peers } = this.#node.report;
+    const isPeerUp = peers.some((peer) => peer.name === name && isUp(peer));
+    // A node that isn't up may be in another network by now, which only a new `add` joins.
+    const mayAddAgain = !isPeerUp && peers.length > 0;
+    assertCanAdd(name, this.#machinesFile, mayAddAgain ? [] : [...this.#addedNames]);
     this.#join(name);
-    const isPeerUp = record !== undefined && isUp(record);
     this.output.ok("add", isPeerUp ? `connected to ${name}` : `looking for ${name}`, { name });
   }
 

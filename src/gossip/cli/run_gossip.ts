@@ -1,14 +1,16 @@
 /** Runs `mpcomm gossip`: an interactive gossip node. */
 
 import type { Millis } from "../../base/process.ts";
+import { plural } from "../../base/plural.ts";
 import { Random } from "../../base/random.ts";
+import { AUTHENTICATOR_METRICS } from "../../cli/common_metrics.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import { findMachinesFile } from "../../cli/local_node.ts";
 import type { GroupMember } from "../../cli/members_file.ts";
 import { ChatGenerator } from "../../cli/random_lines.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
-import { serve } from "../../cli/service.ts";
+import { reportReadiness, serveMetrics } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { resolveSocketOptions } from "../../cli/udp_option.ts";
@@ -29,6 +31,9 @@ import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
 import { selectedReaction } from "./mongering_options.ts";
 import { loadWords } from "./word_list.ts";
+
+/** A node that takes longer than this to leave says why. */
+const LEAVE_NOTICE_MS: Millis = 1000;
 
 /** Runs a node until it is stopped. Returns the exit code. */
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {
@@ -52,6 +57,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     (event) => session?.handleEvent(event),
     (reason) => terminal.warn(reason),
   );
+  node.setMachines(machines);
   session = new GossipSession({ machines, self }, node, output);
   const generator = createGenerator(words, (word) => void node.say(word));
   const { peers } = selfAndPeers;
@@ -63,7 +69,10 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   await using _watcher = watchMachines(
     path,
     machines,
-    (machines) => session.updateMachines(machines),
+    (machines) => {
+      node.setMachines(machines);
+      session.updateMachines(machines);
+    },
     (text) => terminal.warn(text),
   );
   try {
@@ -77,7 +86,10 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
       warnIfBoundToLoopback(node.address.host, selfAndPeers.self, machines, terminal);
     }
     output.printListening(node.address, selfAndPeers.peers);
-    serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
+    serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
+    serveMetrics(terminal, GOSSIP_METRICS, () => node.report);
+    reportReadiness(terminal, { isReady: false, status: "fetching the earlier rumors" });
+    void node.whenReady.then(() => reportReadiness(terminal, { isReady: true, status: "" }));
     session.addInitialPeers(selfAndPeers.peers);
     const { generate: perSecond = 0 } = options;
     if (perSecond > 0) generator.start(perSecond);
@@ -88,7 +100,10 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
     generator.stop();
-    await node.leave();
+    reportReadiness(terminal, { isReady: false, status: "handing over its rumors" });
+    const notice = "Waiting for another node to take over the stored rumors";
+    const timer = setTimeout(() => terminal.notice(notice), LEAVE_NOTICE_MS);
+    await Promise.race([node.leave(), node.failed]).finally(() => clearTimeout(timer));
   } finally {
     generator.stop();
     prompt.close();
@@ -96,7 +111,12 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     // A node that loses a name conflict prints its summary too.
     printSummary(node, output, terminal);
   }
-  return signals.exitCode(0);
+  const { abandonedCount } = node.report;
+  if (abandonedCount === 0) return signals.exitCode(0);
+  throw new Error(
+    `no other node has confirmed that it has ${plural(abandonedCount, "rumor")} that ${self} stored, ` +
+      "though one may be running. Check with 'list' at another node, and 'say' again what is missing",
+  );
 }
 
 function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal): void {

@@ -94,6 +94,7 @@ export interface GossipNodeState {
   readonly hotCount: number;
   /** The nodes that the process considered up, including its own node. */
   readonly upNodes: readonly ProcessId[];
+  readonly isReady: boolean;
 }
 
 /** Limits for all processes. */
@@ -158,6 +159,18 @@ export interface NetworkMerge {
   readonly at: Millis;
 }
 
+/** A restart of all nodes, one after another, in a network without other faults. */
+export interface RollingRestart {
+  /** The rumors that any node stored before and after it. */
+  readonly storedBefore: readonly HistoryRumorId[];
+  readonly storedAfter: readonly HistoryRumorId[];
+  /** The rumors that every node stored before it. */
+  readonly storedByAll: readonly HistoryRumorId[];
+  /** When each new process became ready, if the next restart waited for that. */
+  readonly readyProcesses: readonly ProcessEvent[];
+  readonly endAt: Millis;
+}
+
 export interface GossipHistory {
   readonly nodes: number;
   /** In chronological order. */
@@ -170,6 +183,8 @@ export interface GossipHistory {
   /** Their use is recorded only if the nodes gossip among neighbors. */
   readonly links: readonly GossipLink[];
   readonly firstMerge: NetworkMerge | null;
+  /** Only those in which no store could overflow. */
+  readonly rollingRestarts: readonly RollingRestart[];
   /**
    * When the network settled: the faults had ended, and the nodes had been given time to reconnect.
    * Infinity if the run ended earlier.
@@ -212,6 +227,7 @@ export const GOSSIP_PROPERTY_DESCRIPTIONS = {
   neighbors: "With --neighbors, rumors and anti-entropy use only the links that were added",
   earlier: "A process marks the rumors from before its start, and no others",
   apart: "An unrelated node that takes over an address doesn't join the network",
+  restarts: "A rolling restart loses no rumor, and a node is ready once it has the earlier rumors",
 } as const;
 
 export type GossipProperty = keyof typeof GOSSIP_PROPERTY_DESCRIPTIONS;

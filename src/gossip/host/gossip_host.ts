@@ -11,7 +11,6 @@ import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, type UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
-import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
@@ -34,8 +33,8 @@ import type {
 import { AddressChecker } from "./address_checker.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 
-/** A leaving node stops waiting if no further rumor is confirmed within this time. */
-const LEAVE_TIMEOUT_MS: Millis = 10_000;
+/** How long a node that has left waits for its last messages to be sent. */
+const DRAIN_TIMEOUT_MS: Millis = 10_000;
 
 export interface GossipHostOptions
   extends
@@ -94,6 +93,7 @@ export class GossipHost implements GossipOutbox {
   readonly #transport: GossipTransport;
   readonly #node: GossipNode;
   readonly #pendingCallbacks = new CallbackQueue();
+  readonly #ready = Promise.withResolvers<void>();
   readonly #leaveFinished = Promise.withResolvers<void>();
   readonly #failure = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
@@ -156,7 +156,7 @@ export class GossipHost implements GossipOutbox {
       onSuspect: (peer) => {
         const address = formatAddress(peer);
         if (this.#node.unansweredContacts.some((contact) => contact.address === address)) {
-          this.join(peer.name, peer);
+          this.#applyInput((now) => this.#node.retry(peer.name, now));
         }
       },
       onWarning,
@@ -165,6 +165,11 @@ export class GossipHost implements GossipOutbox {
 
   get address(): Address {
     return this.#transport.address;
+  }
+
+  /** Resolves when the node has the rumors from before its start. */
+  get whenReady(): Promise<void> {
+    return this.#ready.promise;
   }
 
   /** Rejects if the node has to stop because another process has its name. */
@@ -205,26 +210,20 @@ export class GossipHost implements GossipOutbox {
     this.#applyInput((now) => this.#node.join({ name, address: formatAddress(address) }, now));
   }
 
+  /** Sets the nodes of the machines file, among which a restarted node looks for its network. */
+  setMachines(machines: readonly { name: NodeName; address: Address }[]): void {
+    this.#node.setMachines(machines.map(({ name, address }) => ({ name, address: formatAddress(address) })));
+  }
+
   /** Leaves the network gracefully, and then closes the sockets. */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
       this.#applyInput((now) => this.#node.leave(now));
-      await this.#waitForLeave();
+      await this.#leaveFinished.promise;
       this.#stop();
-      await this.#transport.drainAndClose(LEAVE_TIMEOUT_MS);
+      await this.#transport.drainAndClose(DRAIN_TIMEOUT_MS);
     }
     await this.close();
-  }
-
-  async #waitForLeave(): Promise<void> {
-    const done = new AbortController();
-    const leaveFinished = this.#leaveFinished.promise.then(() => done.abort());
-    for (let previousUnconfirmed = Infinity; !done.signal.aborted;) {
-      const { unconfirmedCount } = this.#node.status;
-      if (unconfirmedCount >= previousUnconfirmed) return;
-      previousUnconfirmed = unconfirmedCount;
-      await Promise.race([leaveFinished, pause(LEAVE_TIMEOUT_MS, done.signal)]);
-    }
   }
 
   /** Stops immediately, as if killed. */
@@ -299,6 +298,10 @@ export class GossipHost implements GossipOutbox {
     this.#pendingCallbacks.add(() => this.#failure.reject(new Error(reason)));
   }
 
+  ready(): void {
+    this.#ready.resolve();
+  }
+
   left(): void {
     this.#leaveFinished.resolve();
   }
@@ -330,6 +333,7 @@ export class GossipHost implements GossipOutbox {
 
   #stop(): void {
     this.#isClosed = true;
+    this.#leaveFinished.resolve();
     this.#timer.stop();
     this.#udpMonitor?.close();
     this.#addressChecker?.close();

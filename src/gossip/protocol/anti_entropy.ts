@@ -160,6 +160,7 @@ export class AntiEntropy {
   }
 
   #expectReply(now: Millis): void {
+    if (this.#intervalMs === null) return; // A retry would open an exchange.
     this.#attempts++;
     this.#replyDeadline = now + REPLY_TIMEOUT_MS;
   }

@@ -3,6 +3,9 @@
  * the user is retried after it has gone down, since it may restart without knowing any member. The
  * retries go to the address that the user gave and, if the contact has moved, also to the address
  * where it was last seen.
+ *
+ * Only the first requests after the user's `add` are introductions, which a node of any network
+ * accepts. Later, the address may belong to an unrelated node of the same name.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -13,9 +16,18 @@ import { MAX_MEMBERS, type NodeName } from "./messages.ts";
 const MIN_BACKOFF_MS: Millis = 200;
 const MAX_BACKOFF_MS: Millis = 5000;
 
+/** How many requests are introductions. With the backoff, they span six seconds. */
+const INTRODUCTIONS = 6;
+
 export interface Contact {
   readonly name: NodeName;
   readonly address: string;
+  /** Identifies the process, if it is known. */
+  readonly incarnation?: number;
+}
+
+export interface DueContact extends Contact {
+  readonly isIntroduction?: true;
 }
 
 /** The retry state for one contact. */
@@ -24,9 +36,12 @@ interface JoinRequest {
   readonly address: string;
   /** The address at which a node with this name was last up. */
   lastSeenAddress: string;
+  /** Its incarnation then, which outlasts its record in the membership list. */
+  lastSeenIncarnation?: number | undefined;
   dueAt: Millis;
   backoffMs: Millis;
   attemptsLeft: number;
+  introductionsLeft: number;
   /** Whether the contact has replied, and hasn't gone down since. */
   isAnswered: boolean;
 }
@@ -76,6 +91,7 @@ export class Contacts {
       dueAt: now,
       backoffMs: MIN_BACKOFF_MS,
       attemptsLeft,
+      introductionsLeft: maxAttempts === Infinity ? INTRODUCTIONS : 0,
       isAnswered: false,
     });
   }
@@ -84,10 +100,29 @@ export class Contacts {
     return this.#requests.values().some((request) => request.name === name);
   }
 
+  /** Whether a contact named by the user has replied, and hasn't gone down since. */
+  get hasAnswer(): boolean {
+    return this.#requests.values().some(({ isAnswered }) => isAnswered);
+  }
+
+  /** Returns whether the user has named this contact, which was given or last seen at this address. */
+  isAdded({ name, address }: Contact): boolean {
+    return this.#requests.values().some((request) =>
+      request.name === name && request.attemptsLeft === Infinity &&
+      (request.address === address || request.lastSeenAddress === address)
+    );
+  }
+
+  lastSeenIncarnation(name: NodeName): number | undefined {
+    return this.#requests.values().find((request) => request.name === name)?.lastSeenIncarnation;
+  }
+
   /** Records that a node of this name is up at this address. */
-  recordAddress(name: NodeName, address: string): void {
+  recordAddress(name: NodeName, address: string, incarnation?: number): void {
     for (const request of this.#requests.values()) {
-      if (request.name === name) request.lastSeenAddress = address;
+      if (request.name !== name) continue;
+      request.lastSeenAddress = address;
+      request.lastSeenIncarnation = incarnation;
     }
   }
 
@@ -95,6 +130,7 @@ export class Contacts {
     for (const [key, request] of this.#requests) {
       if (request.name !== name) continue;
       request.isAnswered = true;
+      request.introductionsLeft = 0;
       if (request.attemptsLeft === Infinity) request.dueAt = Infinity;
       else this.#requests.delete(key);
     }
@@ -127,13 +163,20 @@ export class Contacts {
     }
   }
 
-  /** Returns the contacts that are due for a request, and schedules their retries. */
-  takeDue(now: Millis): Contact[] {
-    const dueContacts: Contact[] = [];
+  /**
+   * Returns the contacts that are due for a request, and schedules their retries.
+   *
+   * @param isAlone Whether the node knows no other. Then its introductions can't merge two networks,
+   * so they go on until the contact starts.
+   */
+  takeDue(now: Millis, isAlone = false): DueContact[] {
+    const dueContacts: DueContact[] = [];
     for (const [key, request] of this.#requests) {
       if (request.dueAt > now) continue;
       const { name, address, lastSeenAddress } = request;
-      dueContacts.push({ name, address });
+      const isIntroduction = request.introductionsLeft > 0;
+      if (isIntroduction && !isAlone) request.introductionsLeft--;
+      dueContacts.push(isIntroduction ? { name, address, isIntroduction } : { name, address });
       if (lastSeenAddress !== address) dueContacts.push({ name, address: lastSeenAddress });
       request.dueAt = now + request.backoffMs;
       request.backoffMs = Math.min(2 * request.backoffMs, MAX_BACKOFF_MS);

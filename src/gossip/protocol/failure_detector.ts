@@ -17,6 +17,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { Contact } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { GossipOutbox, MembershipOptions } from "./gossip_options.ts";
 import type { MemberChange, MemberTable } from "./member_table.ts";
@@ -40,7 +41,7 @@ const PING_REPEAT_FRACTION = 1 / 2;
 const SUSPECT_PROBE_FANOUT = 32;
 
 export interface DetectorOutbox extends Pick<GossipOutbox, "checkPort"> {
-  send(address: string, body: MembershipMessage, to?: NodeName): void;
+  send(address: string, body: MembershipMessage, to: NodeName): void;
   /** Piggybacks this record on the next message. */
   piggyback(record: MemberRecord): void;
   /** Reports a member as suspect or dead. */
@@ -133,15 +134,15 @@ export class FailureDetector {
   }
 
   /** Pings the target on behalf of the requesting node. */
-  receivePingRequest(message: PingRequest, requesterAddress: string): void {
+  receivePingRequest(message: PingRequest, requester: Contact): void {
     const { target } = message;
     const probeId = ++this.#lastProbeId;
     const record = this.#table.get(target);
-    this.#relays.add(probeId, message, requesterAddress);
+    this.#relays.add(probeId, message, requester);
     if (record?.state === "suspect") this.#outbox.piggyback(record);
-    this.#outbox.send(message.address, { type: "ping", target, probe: probeId });
+    this.#outbox.send(message.address, { type: "ping", target, probe: probeId }, target);
     if (message.probe === PORT_CHECK_PROBE && record?.address === message.address) {
-      this.#refusals.checkPortFor(record, requesterAddress);
+      this.#refusals.checkPortFor(record, requester);
     }
   }
 
@@ -159,7 +160,8 @@ export class FailureDetector {
     // requester.
     const record = this.#table.get(target);
     if (record !== undefined) this.#outbox.piggyback(record);
-    this.#outbox.send(relay.address, { type: "ack", target, probe: relay.probe });
+    const { name, address } = relay.requester;
+    this.#outbox.send(address, { type: "ack", target, probe: relay.probe }, name);
   }
 
   /** Records that the target's port has refused a connection from another member too. */
@@ -239,7 +241,8 @@ export class FailureDetector {
     if (now >= probe.pingAt) {
       probe.pingAt = now + PING_REPEAT_FRACTION * this.#options.probeTimeoutMs;
       if (record.state === "suspect") this.#outbox.piggyback(record);
-      this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.id });
+      const { name, address } = record;
+      this.#outbox.send(address, { type: "ping", target: name, probe: probe.id }, name);
     }
     if (now >= probe.indirectAt && !probe.isIndirectSent) {
       probe.isIndirectSent = true;
@@ -261,7 +264,7 @@ export class FailureDetector {
     if (record === undefined) return;
     this.#outbox.checkPort(record.address);
     this.#outbox.piggyback(record);
-    this.#outbox.send(record.address, { type: "ping", target: name, probe: 0 });
+    this.#outbox.send(record.address, { type: "ping", target: name, probe: 0 }, name);
   }
 
   /** Asks other members to notify a suspect. Their acks carry its refutation. */
@@ -328,8 +331,7 @@ const MAX_RELAYS = 256;
 /** A ping sent on behalf of another node. */
 interface Relay {
   readonly target: NodeName;
-  /** The requester's address. */
-  readonly address: string;
+  readonly requester: Contact;
   /** The requester's probe ID. */
   readonly probe: number;
 }
@@ -341,9 +343,9 @@ interface Relay {
 class PingRelays {
   readonly #relays = new Map<number, Relay>();
 
-  /** Records that ping `probeId` was sent on behalf of the node at this address. */
-  add(probeId: number, { target, probe }: PingRequest, address: string): void {
-    this.#relays.set(probeId, { target, address, probe });
+  /** Records that ping `probeId` was sent on behalf of the requester. */
+  add(probeId: number, { target, probe }: PingRequest, requester: Contact): void {
+    this.#relays.set(probeId, { target, requester, probe });
     if (this.#relays.size > MAX_RELAYS) this.#relays.delete(this.#relays.keys().next().value!);
   }
 

@@ -14,7 +14,7 @@
  * ```
  *
  * The first two fill the same `RumorDatabase`, and all three send through the `Overlay`. `Receipts`
- * only measure the spread.
+ * only measure the spread. `CatchUp` and `Handover` carry the rumors through restarts.
  *
  * Nodes don't exchange settings, which released nodes would drop as malformed. Times are in
  * milliseconds on the node's own monotonic clock.
@@ -23,8 +23,10 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
+import { CatchUp } from "./catch_up.ts";
 import type { Contact } from "./contacts.ts";
 import type { GossipOptions, GossipOutbox } from "./gossip_options.ts";
+import { Handover } from "./handover.ts";
 import { Membership, type MembershipOutbox } from "./membership.ts";
 import type { DeliveredRumor, GossipMessage, MemberRecord, NodeName, Rumor } from "./messages.ts";
 import { Overlay } from "./overlay.ts";
@@ -39,6 +41,8 @@ export interface GossipStatus extends MongeringStats, DatabaseStats {
   readonly down: number;
   /** The number of messages sent, of all types. */
   readonly messagesSent: number;
+  /** How many rumors a leaving node hasn't handed over, although another node may be running. */
+  readonly abandonedCount: number;
   /** The spread of the node's latest rumors according to receipts, oldest first. */
   readonly spreadStats: readonly RumorSpreadStats[];
 }
@@ -50,18 +54,25 @@ export class GossipNode {
   readonly #overlay: Overlay;
   readonly #database: RumorDatabase;
   readonly #receipts: Receipts;
+  readonly #outbox: GossipOutbox;
+  readonly #catchUp: CatchUp;
+  /** Null until the node starts to leave. */
+  #handover: Handover | null = null;
+  #leaveStep: "none" | "flush" | "handover" | "goodbye" = "none";
   /** Whether `join` has been called. */
   #hasContact = false;
-  #isLeaving = false;
   /** The time of the current call, for the notifications between the parts. */
   #now: Millis;
 
   constructor(options: GossipOptions, outbox: GossipOutbox, random: Random, now: Millis) {
-    const onPartnerUp = (partner: Contact) => this.#antiEntropy.onPeerUp(partner, this.#now);
+    const onPartnerUp = (partner: Contact) => {
+      this.#antiEntropy.onPeerUp(partner, this.#now);
+      this.#catchUp.onPartnerUp(this.#now);
+    };
     const onAllCooled = () => this.#antiEntropy.scheduleEarlyExchanges(this.#now);
     const onEvicted = (key: RumorKey) => this.#mongering.forget(key);
     const membershipOutbox: MembershipOutbox = {
-      send: (address, body, to) => this.#overlay.transmit(address, body, to),
+      send: (address, body, to, incarnation) => this.#overlay.transmit(address, body, to, incarnation),
       peerChanged: (name, isUp, address) => this.#overlay.peerChanged(name, isUp, address),
       checkPort: (address) => outbox.checkPort(address),
       displaced: (address) => outbox.displaced(address),
@@ -75,16 +86,26 @@ export class GossipNode {
     this.#database = new RumorDatabase(options, outbox, this.#receipts, now, onEvicted);
     this.#mongering = new RumorSpreader(options, this.#database, overlay, random, now, onAllCooled);
     this.#antiEntropy = new AntiEntropy(options, this.#database, overlay, random.fork(2), now);
+    this.#outbox = outbox;
+    const { seen } = this.#database;
+    this.#catchUp = new CatchUp(options, seen, this.#membership, overlay, outbox, now);
   }
 
   // --- network and time
 
+  /** Returns whether a message is meant for this process. */
+  accepts(message: GossipMessage): boolean {
+    return this.#membership.accepts(message);
+  }
+
   /** Handles a well-formed message. */
   receive(message: GossipMessage, now: Millis): void {
-    if (!this.#membership.accepts(message)) return;
+    if (!this.accepts(message)) return this.#membership.seekSender(message, now);
     this.#now = now;
     this.#membership.receiveEnvelope(message, now);
     this.#overlay.receiveEnvelope(message);
+    this.#catchUp.receiveEnvelope(message);
+    for (const rumor of this.#handover?.receive(message, now) ?? []) this.#mongering.confirm(rumor, now);
     switch (message.type) {
       case "push":
       case "offer":
@@ -92,10 +113,14 @@ export class GossipNode {
       case "feedback":
         return this.#mongering.receive(message, now);
       case "digest":
-      case "supply":
         return this.#antiEntropy.receive(message, now);
+      case "supply":
+        this.#antiEntropy.receive(message, now);
+        return this.#catchUp.receiveSupply(message, now);
       case "receipt":
-        this.#mongering.confirm(message, now);
+        for (const { seq } of message.arrivals) {
+          this.#mongering.confirm({ origin: message.origin, run: message.run, seq }, now);
+        }
         return this.#receipts.receiveReceipt(message, now);
       case "inquiry":
         return this.#receipts.replyToInquiry(message, now);
@@ -107,7 +132,8 @@ export class GossipNode {
   tick(now: Millis): void {
     this.#now = now;
     this.#membership.tick(now);
-    if (this.#isLeaving) return this.#advanceLeave(now);
+    if (this.#leaveStep !== "none") return this.#advanceLeave(now);
+    this.#catchUp.tick(now);
     this.#antiEntropy.tick(now);
     this.#mongering.tick(now);
     this.#receipts.tick(now);
@@ -115,9 +141,13 @@ export class GossipNode {
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
-    if (this.#isLeaving) return Math.min(this.#membership.deadline, this.#mongering.flushDeadline);
+    if (this.#leaveStep !== "none") {
+      const handoverAt = this.#leaveStep === "handover" ? this.#handover!.deadline : Infinity;
+      return Math.min(this.#membership.deadline, this.#mongering.flushDeadline, handoverAt);
+    }
     return Math.min(
       this.#membership.deadline,
+      this.#catchUp.deadline,
       this.#antiEntropy.deadline,
       this.#mongering.deadline,
       this.#receipts.deadline,
@@ -128,12 +158,15 @@ export class GossipNode {
   accepted(address: string, now: Millis): void {
     this.#now = now;
     this.#membership.accepted(address, now);
+    this.#catchUp.accepted(address, now);
+    this.#handover?.portChecked(address, true);
   }
 
   /** A port check's connection to this address was refused. */
   refused(address: string, now: Millis): void {
     this.#now = now;
     this.#membership.refused(address, now);
+    this.#handover?.portChecked(address, false);
   }
 
   // --- user actions
@@ -158,21 +191,37 @@ export class GossipNode {
     this.#overlay.addLink(contact.name);
   }
 
+  /** Repeats the request to a contact now. Unlike `join`, this merges no networks. */
+  retry(name: NodeName, now: Millis): void {
+    this.#membership.retry(name, now);
+  }
+
+  /** Sets the nodes of the machines file, among which a restarted node looks for its network. */
+  setMachines(machines: readonly Contact[]): void {
+    this.#membership.setMachines(machines);
+  }
+
   /**
    * Leaves gracefully. Rumors that have just arrived are still forwarded. Rumors that this node
-   * created are resent until another node confirms them or a timeout expires.
+   * created are resent until another node confirms them or a timeout expires. Then all stored
+   * rumors are handed over.
    */
   leave(now: Millis): void {
-    if (this.#isLeaving) return;
+    if (this.#leaveStep !== "none") return;
     this.#now = now;
-    this.#isLeaving = true;
+    this.#leaveStep = "flush";
+    this.#overlay.phase = "leaving";
+    this.#handover = new Handover(this.#database, this.#membership, this.#overlay, this.#outbox, now);
     this.#mongering.startFlush(now);
     this.#advanceLeave(now);
   }
 
   #advanceLeave(now: Millis): void {
     const isAlone = !this.#hasContact && this.members.length === 1;
-    if (this.#mongering.advanceFlush(now, isAlone)) this.#membership.leave(now);
+    if (this.#mongering.advanceFlush(now, isAlone)) this.#leaveStep = "handover";
+    if (this.#leaveStep !== "handover" || !(isAlone || this.#handover!.advance(now))) return;
+    this.#leaveStep = "goodbye";
+    this.#membership.leave(now);
   }
 
   // --- getters
@@ -185,6 +234,7 @@ export class GossipNode {
       messagesSent: this.#overlay.messagesSent,
       up,
       down: this.members.length - 1 - up,
+      abandonedCount: this.#handover?.abandonedCount ?? 0,
       spreadStats: this.#receipts.spreadStats,
     };
   }

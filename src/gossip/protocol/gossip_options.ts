@@ -111,6 +111,8 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
   readonly incarnation: number;
   /** Whether partners are chosen among the neighbors (`neighbors.ts`) instead of all members. */
   readonly usesNeighbors?: boolean;
+  /** Whether there can't be any earlier rumors, which only a simulation knows. */
+  readonly startsReady?: boolean;
   /** How many partners to contact per round. */
   readonly fanout: number;
   /** The time between rounds. A new rumor is first pushed as soon as it arrives. */
@@ -154,6 +156,8 @@ export interface GossipOutbox {
   neighborChanged(name: NodeName, isUp: boolean, address: string): void;
   /** Another process, at this address, has our name and started later, so this node must stop. */
   displaced(address: string): void;
+  /** The node has the rumors from before its start (`catch_up.ts`). Called at most once. */
+  ready(): void;
   /** The node has finished its graceful leave. */
   left(): void;
 }

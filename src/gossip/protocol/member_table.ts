@@ -78,6 +78,10 @@ export class MemberTable {
     this.#capacity = capacity;
   }
 
+  get size(): number {
+    return this.#entries.size;
+  }
+
   get upCount(): number {
     return this.#upEntries.length;
   }

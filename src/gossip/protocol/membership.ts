@@ -13,8 +13,9 @@
  *   node.
  * - Dead members are retried (`dead_member_retries.ts`), and a periodic state sync fetches a random
  *   member's full membership list. Both heal partitions and recover lost updates.
- * - An address may pass to a node of an unrelated network. So a node ignores messages that are
- *   meant for another name (`accepts`), and forgets members that have been down for long.
+ * - An address may pass to a node of an unrelated network, even with the same name. So a node
+ *   ignores outsiders whose messages are meant for another process (`accepts`). A restarted node
+ *   returns by asking the nodes of its own machines file, which accept it if they remember it.
  *
  * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
  */
@@ -22,7 +23,7 @@
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { type Contact, Contacts } from "./contacts.ts";
+import { type Contact, Contacts, type DueContact } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import { DeadMemberRetries } from "./dead_member_retries.ts";
 import { FailureDetector } from "./failure_detector.ts";
@@ -67,6 +68,9 @@ const CLAIMANT_TIMEOUT_IN_INTERVALS = 3;
  */
 const SYNC_ATTEMPTS = 4;
 
+/** How many nodes of the machines file are asked at a time whether they remember this node. */
+const SEEK_FANOUT = 32;
+
 /**
  * The range of the interval between state syncs. It starts short, doubles each time, and is reset
  * when a sync finds new members.
@@ -92,7 +96,7 @@ const TOMBSTONE_MS: Millis = 60_000;
  */
 export interface MembershipOutbox
   extends Pick<GossipOutbox, "checkPort" | "peerChanged" | "displaced" | "left"> {
-  send(address: string, body: MembershipMessage, to?: NodeName): void;
+  send(address: string, body: MembershipMessage, to: NodeName, incarnation?: number): void;
 }
 
 export class Membership {
@@ -111,6 +115,12 @@ export class Membership {
   readonly #probeTimeoutMs: Millis;
   readonly #forgetAfterMs: Millis;
   readonly #startedAt: Millis;
+  readonly #firstIncarnation: number;
+  /** The other nodes of the machines file. */
+  #listed: readonly Contact[] = [];
+  #seekCount = 0;
+  /** The earliest time for the next `seekSender`. */
+  #seekSenderAt: Millis = -Infinity;
   /** Another process that reportedly has our name, if any. */
   #claimant: NameClaimant | null = null;
   /** When each node was last sent our record of it. Old entries are pruned. */
@@ -165,6 +175,7 @@ export class Membership {
     this.#probeTimeoutMs = probeTimeoutMs;
     this.#forgetAfterMs = options.forgetAfterMs ?? FORGET_AFTER_MS;
     this.#startedAt = now;
+    this.#firstIncarnation = options.incarnation;
     this.#syncAt = now + random.between(0.5, 1) * MIN_SYNC_MS;
     this.#clock.expectCallAt(this.deadline);
   }
@@ -202,6 +213,14 @@ export class Membership {
     return [this.#ownRecord.record, ...this.#table.records];
   }
 
+  /** Whether no member that is up has a lower incarnation, and so has started earlier. */
+  get isOldest(): boolean {
+    const { self } = this;
+    return !this.#table.records.some(({ incarnation, state }) =>
+      isUpState(state) && incarnation < self.incarnation
+    );
+  }
+
   find(name: NodeName): MemberRecord | undefined {
     return this.#table.get(name);
   }
@@ -235,6 +254,26 @@ export class Membership {
     this.#runInLagFreeTime(now, (time) => this.#contacts.add(contact, Infinity, time));
   }
 
+  /** Repeats the request to a contact now. Unlike `join`, this merges no networks. */
+  retry(name: NodeName, now: Millis): void {
+    this.#runInLagFreeTime(now, (time) => this.#contacts.renew(name, time));
+  }
+
+  setMachines(machines: readonly Contact[]): void {
+    const { self } = this;
+    this.#listed = machines.filter(({ name, address }) =>
+      name !== self.name && address !== self.address
+    );
+  }
+
+  /** Asks the next nodes of the machines file to accept this node, if they remember it. */
+  seekFormerNetwork(): void {
+    const { length } = this.#listed;
+    for (let i = 0; i < Math.min(length, SEEK_FANOUT); i++) {
+      this.#seek(this.#listed[this.#seekCount++ % length]!);
+    }
+  }
+
   /** Announces the departure to several members, and then calls the outbox's `left`. */
   leave(now: Millis): void {
     this.#runInLagFreeTime(now, (time) => {
@@ -252,7 +291,7 @@ export class Membership {
    */
   accepts(message: GossipMessage): boolean {
     const { self } = this;
-    if (message.to !== undefined) return message.to === self.name;
+    if (message.to !== undefined) return message.to === self.name && !this.#isFromOutsider(message);
     switch (message.type) {
       case "ping":
         return message.target === self.name;
@@ -272,6 +311,42 @@ export class Membership {
       default:
         return true; // An earlier release, which doesn't name the receiver.
     }
+  }
+
+  /** Returns whether a message names this very process, rather than another with its name. */
+  isNamedBy({ toIncarnation }: Envelope): boolean {
+    return typeof toIncarnation === "number" && toIncarnation >= this.#firstIncarnation &&
+      toIncarnation <= this.self.incarnation;
+  }
+
+  /**
+   * Handles a message that wasn't accepted. If it may be from the network of this node's earlier
+   * process, asks the node that the machines file lists under the sender's name.
+   */
+  seekSender(message: Envelope, now: Millis): void {
+    if (message.to !== this.self.name || !this.#isLookingForUs(message)) return;
+    const listed = this.#listed.find(({ name }) => name === message.from.name);
+    if (listed === undefined || now < this.#seekSenderAt) return;
+    this.#seekSenderAt = now + this.#resendIntervalMs;
+    this.#seek(listed);
+  }
+
+  #isFromOutsider(message: GossipMessage): boolean {
+    const { from, toIncarnation } = message;
+    if (toIncarnation === undefined || this.isNamedBy(message)) return false;
+    if (message.type === "join" && message.isIntroduction) return false;
+    return this.find(from.name)?.address !== from.address && !this.#contacts.isAdded(from);
+  }
+
+  /** A node that its user has put into a network is no longer another network's dead member. */
+  #isLookingForUs({ isLink, toIncarnation }: Envelope): boolean {
+    return isLink === true || (toIncarnation !== null && !this.#contacts.hasAnswer);
+  }
+
+  #seek(listed: Contact): void {
+    const isFound = this.isUp(listed.name) && this.find(listed.name)!.address === listed.address;
+    if (this.#isStopped || isFound || this.#contacts.isAdded(listed)) return;
+    this.#sendJoin(listed);
   }
 
   /** Processes the envelope of any message: its sender and the piggybacked updates. */
@@ -308,7 +383,8 @@ export class Membership {
       if (this.#gracefulLeave !== null) return this.#advanceLeave(time);
       this.#detector.tick(time);
       this.#table.forgetExpired(time);
-      for (const contact of this.#contacts.takeDue(time)) this.#sendJoin(contact);
+      const isAlone = this.#table.size === 0;
+      for (const contact of this.#contacts.takeDue(time, isAlone)) this.#sendJoin(contact);
       for (const record of this.#deadRetries.takeDue(time)) this.#sendJoin(record);
       if (this.#claimant !== null) this.#probeClaimant(this.#claimant, time);
       if (time >= this.#pushAt) this.#pushUpdates(time);
@@ -331,23 +407,24 @@ export class Membership {
   }
 
   #handleMessage(message: MembershipMessage & Envelope, now: Millis): void {
-    const { address, name } = message.from;
+    const { from } = message;
+    const { name } = from;
     switch (message.type) {
       case "join":
         if (this.#gracefulLeave === null) {
           const { members } = this;
           const isInSync = message.checksum !== undefined &&
             message.checksum === checksumOf(members);
-          this.#outbox.send(address, { type: "welcome", members: isInSync ? [] : members }, name);
+          this.#send(from, { type: "welcome", members: isInSync ? [] : members });
         }
         return;
       case "welcome":
         return this.#receiveWelcome(message.members, message.from, now);
       case "ping":
-        return this.#acknowledge(message, address);
+        return this.#acknowledge(message, from);
       case "ping-request":
-        if (message.target === this.self.name) return this.#acknowledge(message, address);
-        return this.#detector.receivePingRequest(message, address);
+        if (message.target === this.self.name) return this.#acknowledge(message, from);
+        return this.#detector.receivePingRequest(message, from);
       case "nack":
         return this.#detector.receiveNack(message, name, now);
       case "ack":
@@ -357,8 +434,16 @@ export class Membership {
     }
   }
 
-  #acknowledge({ target, probe }: Ping | PingRequest, address: string): void {
-    this.#outbox.send(address, { type: "ack", target, probe });
+  #acknowledge({ target, probe }: Ping | PingRequest, sender: MemberRecord): void {
+    this.#send(sender, { type: "ack", target, probe });
+  }
+
+  #send({ name, address, incarnation }: Contact, body: MembershipMessage): void {
+    this.#outbox.send(address, body, name, incarnation);
+  }
+
+  #ping(receiver: MemberRecord): void {
+    this.#send(receiver, { type: "ping", target: receiver.name, probe: 0 });
   }
 
   #receiveUpdate(record: MemberRecord, sender: MemberRecord, now: Millis): void {
@@ -435,7 +520,7 @@ export class Membership {
     this.#correctionSentAt.delete(from.name);
     this.#correctionSentAt.set(from.name, now);
     this.#updates.addToNextMessage(storedRecord);
-    this.#outbox.send(from.address, { type: "ping", target: from.name, probe: 0 });
+    this.#ping(from);
   }
 
   /**
@@ -458,7 +543,7 @@ export class Membership {
     if (change === "nothing") return;
     if (shouldDisseminate) this.#disseminate(record, now);
     this.#detector.memberChanged(record, change, now);
-    if (isUpState(state)) this.#contacts.recordAddress(name, address);
+    if (isUpState(state)) this.#contacts.recordAddress(name, address, record.incarnation);
     const mayHaveRestarted = previous !== undefined && record.incarnation > previous.incarnation;
     if (mayHaveRestarted && isUpState(state)) this.#contacts.renew(name, now);
     if (change === "down") this.#contacts.markDown(name, now);
@@ -510,9 +595,8 @@ export class Membership {
   #probeClaimant(claimant: NameClaimant, now: Millis): void {
     if (claimant.hasTimedOut(now)) return this.#reclaimName(claimant, now);
     if (!claimant.takeDueProbe(now)) return;
-    const { name, address } = claimant.record;
-    this.#outbox.checkPort(address);
-    this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
+    this.#outbox.checkPort(claimant.record.address);
+    this.#ping(claimant.record);
   }
 
   /** Takes our name back from a claimant that doesn't reply. */
@@ -531,9 +615,7 @@ export class Membership {
 
   /** Pushes new updates to a few members, whose acks piggyback updates in return. */
   #pushUpdates(now: Millis): void {
-    for (const { name, address } of this.#table.sample(PUSH_FANOUT)) {
-      this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
-    }
+    for (const member of this.#table.sample(PUSH_FANOUT)) this.#ping(member);
     const hasUrgentUpdates = this.#table.upCount > 0 &&
       this.#updates.isUrgent(this.#upCountWithSelf);
     this.#pushAt = hasUrgentUpdates ? now + this.#pushIntervalMs : Infinity;
@@ -556,12 +638,14 @@ export class Membership {
     return now + this.#random.between(0.75, 1.25) * this.#syncBackoff.delayMs;
   }
 
-  #sendJoin({ name, address }: Contact): void {
+  #sendJoin({ name, address, isIntroduction }: DueContact): void {
     const storedRecord = this.#table.get(name);
     if (storedRecord?.state === "dead" || storedRecord?.state === "left") {
       this.#updates.addToNextMessage(storedRecord);
     }
-    this.#outbox.send(address, { type: "join" }, name);
+    const incarnation = storedRecord?.incarnation ?? this.#contacts.lastSeenIncarnation(name);
+    const join = { type: "join", ...(isIntroduction && { isIntroduction }) } as const;
+    this.#outbox.send(address, join, name, incarnation);
   }
 
   /**
@@ -581,8 +665,6 @@ export class Membership {
       this.#outbox.left();
       return;
     }
-    for (const { name, address } of gracefulLeave.takeDueMembers(now)) {
-      this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
-    }
+    for (const member of gracefulLeave.takeDueMembers(now)) this.#ping(member);
   }
 }

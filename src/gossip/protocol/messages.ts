@@ -74,6 +74,10 @@ export interface MemberRecord {
   readonly state: MemberState;
 }
 
+export const PHASES = ["starting", "leaving"] as const;
+
+export type Phase = (typeof PHASES)[number];
+
 /** The header of every message. */
 export interface Envelope {
   /** The sender's own record. */
@@ -81,10 +85,14 @@ export interface Envelope {
   /** Piggybacked membership updates, as many as fit. */
   readonly updates: readonly MemberRecord[];
   /**
-   * The intended receiver, whose address may belong to another node by now. Absent in `ping`, `ack`
-   * and `nack`, and in the messages of earlier releases.
+   * The intended receiver, whose address may belong to another node by now. A minimal peer omits
+   * it, and the fields below.
    */
   readonly to?: NodeName;
+  /** The incarnation at which the sender knows the receiver; null if it doesn't know it. */
+  readonly toIncarnation?: number | null;
+  /** Present while the sender is still fetching the earlier rumors, and once it is leaving. */
+  readonly phase?: Phase;
   /** Present if the sender has added the receiver; only together with `to`. */
   readonly isLink?: true;
 }
@@ -217,8 +225,8 @@ export interface Nack {
 }
 
 export type MembershipMessage =
-  /** Requests membership and the receiver's membership list. */
-  | { readonly type: "join"; readonly checksum?: number }
+  /** Requests membership and the receiver's membership list; `isIntroduction` after an `add`. */
+  | { readonly type: "join"; readonly checksum?: number; readonly isIntroduction?: true }
   /** The reply to a join: the sender's full membership list, or none if it has that checksum. */
   | { readonly type: "welcome"; readonly members: readonly MemberRecord[] }
   | Ping

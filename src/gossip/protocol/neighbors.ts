@@ -10,8 +10,8 @@
 
 import type { Envelope, MemberRecord, NodeName } from "./messages.ts";
 
-/** Each of these has its own rotation, so that neither makes the other skip a neighbor. */
-export type PartnerUse = "mongering" | "anti-entropy";
+/** Each of these has its own rotation, so that none makes another skip a neighbor. */
+export type PartnerUse = "mongering" | "anti-entropy" | "catch-up";
 
 export interface MemberLookup {
   find(name: NodeName): MemberRecord | undefined;
@@ -24,10 +24,11 @@ export class Neighbors {
   readonly #added = new Set<NodeName>();
   /** The members that have added this node, with the highest incarnation that said so. */
   readonly #addedBy = new Map<NodeName, number>();
-  /** Both sets hold exactly the neighbors that are up, least recently contacted first. */
+  /** All sets hold exactly the neighbors that are up, least recently contacted first. */
   readonly #rotations: Readonly<Record<PartnerUse, Set<NodeName>>> = {
     "mongering": new Set(),
     "anti-entropy": new Set(),
+    "catch-up": new Set(),
   };
 
   /** @param onChange Called when a member starts or ceases to be a neighbor that is up. */

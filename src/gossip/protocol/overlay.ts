@@ -8,7 +8,7 @@
 import type { Contact } from "./contacts.ts";
 import type { GossipOptions, GossipOutbox } from "./gossip_options.ts";
 import type { Membership } from "./membership.ts";
-import type { Envelope, GossipBody, NodeName } from "./messages.ts";
+import type { Envelope, GossipBody, NodeName, Phase } from "./messages.ts";
 import { Neighbors, type PartnerUse } from "./neighbors.ts";
 
 export class Overlay {
@@ -18,6 +18,8 @@ export class Overlay {
   readonly #outbox: GossipOutbox;
   readonly #onPartnerUp: (partner: Contact) => void;
   messagesSent = 0;
+  /** Undefined while the node is ready. */
+  phase: Phase | undefined = "starting";
 
   constructor(
     { usesNeighbors = false }: GossipOptions,
@@ -62,23 +64,25 @@ export class Overlay {
     return [successor, ...this.#membership.sample(fanout - 1, successor.name)];
   }
 
-  send({ name, address }: Contact, body: GossipBody): void {
-    this.transmit(address, body, name);
+  send({ name, address, incarnation }: Contact, body: GossipBody): void {
+    this.transmit(address, body, name, incarnation);
   }
 
   sendIfUp(name: NodeName, body: GossipBody): void {
     if (this.#membership.isUp(name)) this.send(this.#membership.find(name)!, body);
   }
 
-  transmit(address: string, body: GossipBody, to: NodeName | undefined): void {
+  transmit(address: string, body: GossipBody, to: NodeName, incarnation?: number): void {
     this.messagesSent++;
-    const envelope = { from: this.#membership.self, updates: this.#membership.takeUpdates() };
-    const receiver = to === undefined
-      ? {}
-      : this.#neighbors.hasAdded(to)
-      ? { to, isLink: true } as const
-      : { to };
-    this.#outbox.send(address, { ...body, ...envelope, ...receiver });
+    this.#outbox.send(address, {
+      ...body,
+      from: this.#membership.self,
+      updates: this.#membership.takeUpdates(),
+      to,
+      toIncarnation: incarnation ?? this.#membership.find(to)?.incarnation ?? null,
+      ...(this.#neighbors.hasAdded(to) ? { isLink: true } : {}),
+      ...(this.phase === undefined ? {} : { phase: this.phase }),
+    });
   }
 
   addLink(name: NodeName): void {

@@ -23,6 +23,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import type { Contact } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { GossipOutbox } from "./gossip_options.ts";
 import type { MemberTable } from "./member_table.ts";
@@ -50,7 +51,7 @@ const REPLY_WAIT_IN_TIMEOUTS = 4;
 const REFUSAL_VALIDITY_IN_TIMEOUTS = 8;
 
 export interface RefusalOutbox extends Pick<GossipOutbox, "checkPort"> {
-  send(address: string, body: MembershipMessage, to?: NodeName): void;
+  send(address: string, body: MembershipMessage, to: NodeName): void;
 }
 
 /**
@@ -73,8 +74,8 @@ interface Verification {
 /** Other nodes' requests to try a member's port. */
 interface PortCheckRequest {
   readonly record: MemberRecord;
-  /** The requesters' addresses. */
-  readonly requesters: Set<string>;
+  /** The requesters' names, by address. */
+  readonly requesters: Map<string, NodeName>;
 }
 
 export class RefusalVerifier {
@@ -147,12 +148,12 @@ export class RefusalVerifier {
   }
 
   /** Tries a member's port on behalf of `requester`, whose own connection was refused. */
-  checkPortFor(record: MemberRecord, requester: string): void {
+  checkPortFor(record: MemberRecord, requester: Contact): void {
     const existingRequest = this.#portCheckRequests.get(record.name);
     const requesters = existingRequest?.record.address === record.address
       ? existingRequest.requesters
-      : new Set<string>();
-    if (requesters.size < MAX_MEMBERS) requesters.add(requester);
+      : new Map<string, NodeName>();
+    if (requesters.size < MAX_MEMBERS) requesters.set(requester.address, requester.name);
     this.#portCheckRequests.set(record.name, { record, requesters });
     this.#outbox.checkPort(record.address);
   }
@@ -260,7 +261,7 @@ export class RefusalVerifier {
       now,
       refusedAt + this.#timeoutMs * (pingCount / PINGS_PER_TIMEOUT),
     );
-    this.#outbox.send(address, { type: "ping", target, probe: 0 });
+    this.#outbox.send(address, { type: "ping", target, probe: 0 }, target);
     if (pingCount % 2 === 0) return;
     for (const name of pendingMembers) {
       if (!this.#table.isUp(name)) pendingMembers.delete(name);
@@ -293,8 +294,8 @@ export class RefusalVerifier {
     return requests;
   }
 
-  #replyToRequesters(requesters: ReadonlySet<string>, body: MembershipMessage): void {
-    for (const requester of requesters) this.#outbox.send(requester, body);
+  #replyToRequesters(requesters: ReadonlyMap<string, NodeName>, body: MembershipMessage): void {
+    for (const [address, name] of requesters) this.#outbox.send(address, body, name);
   }
 
   /**

@@ -4,6 +4,7 @@ import type { Millis } from "../../base/process.ts";
 import type { GossipOptions, GossipOutbox } from "./gossip_options.ts";
 import {
   type DeliveredRumor,
+  type DigestEntry,
   fitsRumor,
   MAX_RUMOR_BYTES,
   type Push,
@@ -104,6 +105,16 @@ export class RumorDatabase {
     });
     this.#receipts.sendPending();
     return wasNew;
+  }
+
+  /**
+   * Returns a digest that also lists the rumor that this node would create next. Every node is
+   * missing it, and so answers with its own digest.
+   */
+  digestWithNextRumor(): DigestEntry[] {
+    const { name: origin, run } = this.#options;
+    const others = this.seen.digest().filter((entry) => entry.origin !== origin || entry.run !== run);
+    return [...others.slice(1 - MAX_RUNS), { origin, run, ranges: [[1, this.#lastSeq + 1]] }];
   }
 
   /** Returns stored rumors as they are sent: with one more hop, and with their ages. */

@@ -13,7 +13,7 @@ import type { Contact } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { GossipOptions } from "./gossip_options.ts";
 import { UnconfirmedRumors } from "./graceful_leave.ts";
-import type { Envelope, Feedback, Offer, Pull, Push, Receipt, Rumor, RumorId } from "./messages.ts";
+import type { Envelope, Feedback, Offer, Pull, Push, Rumor, RumorId } from "./messages.ts";
 import type { Overlay } from "./overlay.ts";
 import type { RumorDatabase } from "./rumor_database.ts";
 import { RumorMongering } from "./rumor_mongering.ts";
@@ -138,11 +138,9 @@ export class RumorSpreader {
 
   // --- leaving: the rumors that this node created are resent until another node confirms them
 
-  /** A receipt confirms a rumor, as feedback does. */
-  confirm({ origin, run, arrivals }: Receipt, now: Millis): void {
-    for (const { seq } of arrivals) {
-      this.#unconfirmed.confirm(toRumorKey({ origin, run, seq }), now);
-    }
+  /** A receipt or a digest confirms a rumor, as feedback does. */
+  confirm(id: RumorId, now: Millis): void {
+    this.#unconfirmed.confirm(toRumorKey(id), now);
   }
 
   startFlush(now: Millis): void {

@@ -273,6 +273,34 @@ const BUGS: readonly GossipBug[] = [
     caughtBy: "apart",
     makeNode: withModifiedSends(({ to: _to, isLink: _isLink, ...message }) => message),
   },
+  {
+    // correct: a message names the receiver's process, and a stranger's other messages are ignored.
+    name: "trusts-names",
+    explanation:
+      "messages name their receiver but not its process, so an unrelated network that gets a dead " +
+      "node's address and name merges with this one",
+    caughtBy: "apart",
+    makeNode: withModifiedSends(({ toIncarnation: _toIncarnation, ...message }) => message),
+  },
+  {
+    // correct: a node is ready when it has fetched the rumors of a node that is ready.
+    name: "ready-at-once",
+    explanation:
+      "a node reports that it is ready as soon as it has started, before it has the earlier rumors",
+    caughtBy: "restarts",
+    makeNode: (options, outbox, ...rest) => {
+      outbox.ready();
+      return new GossipNode(options, { ...outbox, ready() {} }, ...rest);
+    },
+  },
+  {
+    // correct: a leaving node waits until a node that stays has all its rumors.
+    name: "no-handover",
+    explanation:
+      "a node exits without handing its rumors over, so a quick rolling restart loses them",
+    caughtBy: "restarts",
+    makeNode: (...args) => new ExitsAtOnce(...args),
+  },
 ];
 
 export const GOSSIP_BUGS: ReadonlyMap<string, GossipBug> = new Map(
@@ -366,6 +394,12 @@ class ReportsEveryWelcome extends NodeWithOutbox {
     super.receive(message, now);
     const { name, address } = message.from;
     if (message.type === "welcome") this.outbox.peerChanged(name, true, address);
+  }
+}
+
+class ExitsAtOnce extends NodeWithOutbox {
+  override leave(): void {
+    this.outbox.left();
   }
 }
 

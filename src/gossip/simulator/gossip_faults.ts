@@ -147,6 +147,13 @@ export const GOSSIP_FAULT_KNOBS = {
     "After everything has healed: how often the network is split in two until each part has declared " +
       "the other dead; with --founder, the first node leaves permanently before that",
   ),
+  rollingRestarts: fault(
+    "--rolling-restarts",
+    count(0, 100),
+    0,
+    "After everything has healed: how often all nodes leave and restart one after another, with " +
+      "or without waiting until each is ready",
+  ),
   detectionTests: fault(
     ["--detection-tests", "--drills"],
     count(0, 100),

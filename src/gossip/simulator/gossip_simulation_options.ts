@@ -45,7 +45,7 @@ export type GossipFactory = (
 /** The settings shared by all nodes. */
 export type GossipSettings = Omit<
   GossipOptions,
-  "name" | "address" | "run" | "incarnation" | "usesNeighbors"
+  "name" | "address" | "run" | "incarnation" | "usesNeighbors" | "startsReady"
 >;
 
 /** The largest `k` that the commands accept. */

@@ -89,7 +89,7 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
     ...drawAntiEntropy(),
     ...drawShape(),
     ...drawExpiry(),
-    faults: { ...faults, shortOutages: chance(0.25) ? 1 : 0 },
+    faults: { ...faults, shortOutages: chance(0.25) ? 1 : 0, rollingRestarts: chance(0.25) ? 1 : 0 },
   };
   return {
     ...options,
@@ -188,6 +188,7 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
       rejectRate: 0,
       firewalls: 0,
       shortOutages: 0,
+      rollingRestarts: 0,
       splits: chance(0.15) ? 1 : 0,
       detectionTests: chance(0.8) ? 1 : 0,
       driftRate: chance() ? 0.01 : 0,

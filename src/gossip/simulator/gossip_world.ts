@@ -6,6 +6,7 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
 import type { ExchangeLog } from "../history/exchange_steps.ts";
 import type { GossipEvent, NodeIncarnation } from "../history/gossip_history.ts";
+import type { Contact } from "../protocol/contacts.ts";
 import type { GossipMessage, RumorId } from "../protocol/messages.ts";
 import type { GossipFaultCounts } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
@@ -19,7 +20,8 @@ export interface GossipWorld {
   readonly exchanges: ExchangeLog[];
   readonly isFaultPeriod: boolean;
   addressOf(node: ProcessId): string;
-  onSeedMoved(seed: ProcessId): void;
+  readonly machines: readonly Contact[];
+  onMoved(node: ProcessId, isSeed: boolean): void;
   nextRunNumber(): number;
   observe(observation: Untimed<GossipEvent>): void;
   recordSend(sender: NodeIncarnation, id: RumorId): void;

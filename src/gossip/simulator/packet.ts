@@ -37,7 +37,7 @@ export function fromPacket({ content }: Packet): GossipMessage | null {
 }
 
 function estimateSize(message: GossipMessage): number {
-  const extensionBytes = message.to === undefined ? 0 : ENTRY_BYTES;
+  const extensionBytes = message.to === undefined ? 0 : 2 * ENTRY_BYTES;
   return HEADER_BYTES + extensionBytes + RECORD_BYTES * message.updates.length +
     estimateBodySize(message);
 }

@@ -40,6 +40,9 @@ const FILE_RELOAD_MS: Millis = 2000;
 /** A running process resolves the host name of an unresponsive peer again within this time. */
 const DNS_REFRESH_MS: Millis = 4000;
 
+/** How many join requests after an `add` may be accepted by any network. */
+const INTRODUCTIONS = 6;
+
 export function nodeName(node: ProcessId): string {
   return `n${node}`;
 }
@@ -82,6 +85,7 @@ interface Process extends MachineProcess<GossipNode> {
    * acknowledgements before it leaves.
    */
   readonly awaitsAcks: boolean;
+  introductionsLeft: number;
 }
 
 export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorld, Process> {
@@ -97,6 +101,8 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #incarnation = 0;
   #isMachineUp = true;
   #exitCount = 0;
+  /** When the current or latest process became ready; Infinity if it hasn't. */
+  readyAt: Millis = Infinity;
   /** The planned rumors that wait for the process to resume or restart. */
   readonly #pendingRumors: { readonly text: string; readonly onStart: () => void }[] = [];
   /**
@@ -136,6 +142,10 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     return this.process?.node.status ?? null;
   }
 
+  get isReady(): boolean {
+    return this.process !== null && this.readyAt < Infinity;
+  }
+
   /** The rumors that the process keeps. */
   get storedRumors(): readonly Rumor[] {
     return this.process?.node.rumors ?? [];
@@ -157,6 +167,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   start(): void {
     if (this.process !== null) return;
     this.#isMachineUp = true;
+    this.readyAt = Infinity;
     const { self } = this;
     const { options } = this.world;
     const run = this.world.nextRunNumber();
@@ -183,6 +194,8 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
         ...mixedSettings,
         ...identity,
         usesNeighbors,
+        // So the playground's first rumor spreads undisturbed by the nodes' start.
+        startsReady: options.hasFounder && this.world.time.nowMs === 0,
         run,
         incarnation: this.#incarnation,
       },
@@ -201,9 +214,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       startedAt: this.world.time.nowMs,
       createdCount: 0,
       awaitsAcks,
+      introductionsLeft: 0,
       isLeaving: false,
     });
     this.world.observe({ event: "began", node: self, run });
+    this.handleInput((gossip) => gossip.setMachines(this.world.machines));
     this.#join();
     this.#startPendingRumors();
   }
@@ -225,7 +240,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const occurs = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
     if (this.#startOptions.mayMove ? random.chance(faults.moveRate) : occurs(faults.seedMoveRate)) {
       this.#moveCount++;
-      if (!this.#startOptions.mayMove) world.onSeedMoved(this.self);
+      world.onMoved(this.self, !this.#startOptions.mayMove);
     } else if (occurs(faults.ipChangeRate)) {
       const at = world.time.nowMs;
       const knownAt = Math.min(faultPeriodMs, at + random.between(0, DNS_REFRESH_MS));
@@ -238,15 +253,35 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     if (contact === null) return;
     const address = this.world.addressOf(contact);
     this.world.recordAdd(this.nameId, contact);
-    this.handleInput((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
+    this.handleInput((gossip, now) => {
+      this.process!.introductionsLeft = INTRODUCTIONS;
+      gossip.join({ name: nodeName(contact), address }, now);
+    });
   }
 
-  /** Called when the machines file has a new address for `seed`. */
-  onMachinesFileChanged(seed: ProcessId): void {
+  /**
+   * Repeats the `add` of a process that no machines file lists. A restarted contact can't tell it
+   * from a node of another network.
+   */
+  addAgainIfUnlisted(): void {
+    if (this.process !== null && this.#startOptions.conflictsWith !== null) this.#join();
+  }
+
+  /** Returns whether a message that the process sends now carries out its user's `add`. */
+  countIntroduction(message: GossipMessage): boolean {
+    const { process } = this;
+    if (process === null || message.type !== "join" || !message.isIntroduction) return false;
+    return process.node.members.length === 1 || process.introductionsLeft-- > 0;
+  }
+
+  /** Called when the machines file has a new address for `node`. */
+  onMachinesFileChanged(node: ProcessId, isSeed: boolean): void {
     const { process, world } = this;
-    if (process === null || this.#startOptions.contact !== seed) return;
+    if (process === null) return;
     world.time.after(this.random.between(0, FILE_RELOAD_MS), () => {
-      if (this.process === process) this.#join();
+      if (this.process !== process) return;
+      process.node.setMachines(world.machines);
+      if (isSeed && this.#startOptions.contact === node) this.#join();
     });
   }
 
@@ -386,6 +421,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       neighborChanged: (_name, isUp, address) =>
         emit(() => exchanges.add({ step: "peer", address, isUp })),
       displaced: (address) => emit(() => this.#onDisplaced(address)),
+      ready: () => emit(() => this.readyAt = this.world.time.nowMs),
       left: () => emit(() => this.removeProcess("leave")),
     };
   }
@@ -493,14 +529,21 @@ class ExchangeRecorder implements ExchangeLog {
   /** Records an outgoing message, if it belongs to anti-entropy. */
   recordSend(to: string, message: GossipMessage): void {
     if (message.type !== "digest" && message.type !== "supply") return;
-    if (this.#replies === null) this.add({ step: "opened", sent: { to, message } });
-    else this.#replies.push({ to, message });
+    if (this.#replies !== null) return void this.#replies.push({ to, message });
+    // The catch-up and the handover have their own schedules.
+    const isCatchUp = message.phase === "starting" && message.type === "digest" && !message.isOpening;
+    if (isCatchUp || message.phase === "leaving") return;
+    this.add({ step: "opened", sent: { to, message } });
   }
 
   /** Passes a message to the process, and records it if it belongs to anti-entropy. */
   deliver(message: GossipMessage, gossip: GossipNode, now: Millis): void {
     if (message.type !== "digest" && message.type !== "supply") return gossip.receive(message, now);
     const from = message.from.address;
+    // A restarted process ignores the members that it has yet to hear of.
+    if (!gossip.accepts(message) && !gossip.members.slice(1).some(({ address }) => address === from)) {
+      return gossip.receive(message, now);
+    }
     const deliveriesBefore = this.#deliveryCount;
     const sent: ExchangeMessage[] = this.#replies = [];
     gossip.receive(message, now);

@@ -192,7 +192,7 @@ const entries = table(
 );
 
 /** A body without the fields that `extensions.ts` encodes. */
-type BaseBody<Body> = Body extends unknown ? Omit<Body, "agesMs" | "checksum"> : never;
+type BaseBody<Body> = Body extends unknown ? Omit<Body, "agesMs" | "checksum" | "isIntroduction"> : never;
 
 const envelope = new Tuple<Pick<Envelope, "from" | "updates">>({ from: member, updates: members });
 

@@ -374,6 +374,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--forget-after DURATION",
     "--neighbors SHAPE",
     "--short-outages N",
+    "--rolling-restarts N",
     "--ip-changes PERCENT",
     "--rejects PERCENT",
     "--seed-moves PERCENT",

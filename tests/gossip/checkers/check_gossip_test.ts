@@ -128,6 +128,7 @@ class HistoryBuilder {
       reachCounts: [],
       hotCount: 0,
       upNodes: [0, 1, 2],
+      isReady: true,
       ...change,
     };
   }
@@ -141,6 +142,7 @@ class HistoryBuilder {
       firewalls: [],
       links: [],
       firstMerge: null,
+      rollingRestarts: [],
       settledAt: 0,
       quiescentAt: 900,
       endAt: 1000,

@@ -23,6 +23,7 @@ import { inTime, Waiter } from "../../waiter.ts";
 const REPORT: GossipNodeReport = {
   udp: { mode: "portable", fallbackReason: null, receiveBufferBytes: null },
   unconfirmedCount: 0,
+  abandonedCount: 0,
   seenCount: 0,
   storedCount: 0,
   hot: 0,
@@ -256,7 +257,7 @@ Deno.test("nothing is done after quit", async () => {
   assert.deepEqual(streams.events, [{ event: "ok", command: "quit" }]);
 });
 
-Deno.test("a node that has left may be added again, and a dead one is retried anyway", () => {
+Deno.test("a node that has left or died may be added again", () => {
   const [left, dead] = (["left", "dead"] as const).map((state) =>
     sessionOf([{ name: "b", address: "h:7002", incarnation: 1, state }])
   );
@@ -265,7 +266,7 @@ Deno.test("a node that has left may be added again, and a dead one is retried an
     session.feed("add b");
   }
   assert.equal(left!.did.length, 2);
-  assert.equal(dead!.did.length, 1);
+  assert.equal(dead!.did.length, 2);
 });
 
 Deno.test("the measures follow from what a node counts", () => {

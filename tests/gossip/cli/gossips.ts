@@ -2,6 +2,7 @@
 
 import { Nodes } from "../../cli/nodes.ts";
 import type { PrintedEvent, Program } from "../../cli/processes.ts";
+import { poll } from "../../waiter.ts";
 
 /** The nodes of a machines file. */
 export class Gossips extends Nodes {
@@ -39,6 +40,16 @@ export function upOf(node: Program): Set<string> {
 /** Returns the texts of the rumors that a node has delivered, including any duplicates. */
 export function heardBy(node: Program): string[] {
   return node.events("rumor").map(({ text }) => String(text)).sort();
+}
+
+/** Resolves when a node with `--metrics` answers 200 at `/ready`. */
+export async function untilReady(node: Program): Promise<void> {
+  const { url } = await node.event("metrics");
+  await poll("readiness", async () => {
+    const response = await fetch(new URL("/ready", String(url)));
+    await response.body?.cancel();
+    return response.ok;
+  }, 20);
 }
 
 /** Resolves when a node has heard this. */

@@ -189,6 +189,7 @@ ioTest(
     for (const node of [first, second]) await node.until(() => node.peerEvents("n2") === "up down");
     first.host.say("meanwhile");
     await using again = await Node.open("n2", { address: third.address });
+    again.host.setMachines(nodes.all);
     await again.hears("meanwhile");
     await second.until(() => second.peerEvents("n2") === "up down up");
   },

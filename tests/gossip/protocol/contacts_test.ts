@@ -9,7 +9,7 @@ function requestTimes(contacts: Contacts, untilMs: number): number[] {
   while (contacts.deadline <= untilMs) {
     const now = contacts.deadline;
     for (const contact of contacts.takeDue(now)) {
-      assert.deepEqual(contact, BEN);
+      assert.deepEqual([contact.name, contact.address], [BEN.name, BEN.address]);
       times.push(now);
     }
   }

@@ -252,7 +252,7 @@ Deno.test("a node that is asked to verify a refusal reports the port's answer", 
   const ask = (address: string, probe: number) => {
     bench.detector.receivePingRequest(
       { type: "ping-request", target: "ada", address, probe },
-      "ben:1",
+      { name: "ben", address: "ben:1" },
     );
     return bench.take().filter((line) => line.startsWith("check"));
   };
@@ -282,7 +282,7 @@ Deno.test("a member that has answered isn't declared dead because of a late resu
 Deno.test("a ping for another node is sent, and its ack is relayed once", () => {
   const bench = new Bench();
   const request = { type: "ping-request", target: "ada", address: "ada:1", probe: 77 } as const;
-  bench.detector.receivePingRequest(request, "ben:1");
+  bench.detector.receivePingRequest(request, { name: "ben", address: "ben:1" });
   assert.deepEqual(bench.take(), ["ping ada 1 to ada:1"]);
   bench.detector.receiveAck({ type: "ack", target: "cyd", probe: 1 });
   assert.deepEqual(bench.take(), [], "that was a different node");
@@ -294,7 +294,7 @@ Deno.test("of very many requests the oldest are forgotten", () => {
   const bench = new Bench();
   const request = { type: "ping-request", target: "ada", address: "ada:1" } as const;
   for (let i = 1; i <= 1000; i++) {
-    bench.detector.receivePingRequest({ ...request, probe: i }, "ben:1");
+    bench.detector.receivePingRequest({ ...request, probe: i }, { name: "ben", address: "ben:1" });
   }
   bench.take();
   for (let i = 1; i <= 1000; i++) {

@@ -350,7 +350,15 @@ Deno.test("memory is bounded: the oldest rumors are evicted, and don't come back
 
 /** Returns a message as a release without the optional fields sends it. */
 function asReleased(message: GossipMessage): GossipMessage {
-  const optional = ["to", "isLink", "checksum", "agesMs"];
+  const optional = [
+    "to",
+    "toIncarnation",
+    "phase",
+    "isIntroduction",
+    "isLink",
+    "checksum",
+    "agesMs",
+  ];
   return Object.fromEntries(
     Object.entries(message).filter(([key]) => !optional.includes(key)),
   ) as GossipMessage;

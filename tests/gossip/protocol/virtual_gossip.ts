@@ -85,6 +85,8 @@ export class VirtualGossip extends VirtualWorld {
   readonly #nodes = new Map<string, VirtualNode>();
   /** Node names that have been used on another machine. */
   readonly #shared = new Set<NodeName>();
+  /** The default machines file: each name so far, at its first machine. */
+  readonly #file: Record<NodeName, string> = {};
   #boots = 0;
   /** The probability that a message is lost from now on. */
   loss: number;
@@ -100,6 +102,8 @@ export class VirtualGossip extends VirtualWorld {
   /** The nodes that have reported being displaced, and those that have reported leaving. */
   readonly displaced: NodeName[] = [];
   readonly left = new Map<NodeName, GossipNode>();
+  /** How many rumors the latest process of each machine had when it became ready. */
+  readonly heardWhenReady = new Map<string, number>();
   /** All messages that were sent. */
   sent: GossipMessage[] = [];
 
@@ -130,6 +134,7 @@ export class VirtualGossip extends VirtualWorld {
   ): void {
     assert.ok(!this.#nodes.has(at), `a node runs at ${at}`);
     if (at !== name) this.#shared.add(name);
+    this.heardWhenReady.delete(at);
     const run = ++this.#boots;
     const identity = { name, address: addressOf(at), run, incarnation };
     const outputs = { heard: [] as DeliveredRumor[], up: new Set<NodeName>() };
@@ -141,6 +146,8 @@ export class VirtualGossip extends VirtualWorld {
         this.now,
       ));
     this.#nodes.set(at, { process, ...outputs });
+    this.#file[name] ??= at;
+    this.list(at, this.#file);
     if (contact !== undefined) this.join(at, contact);
   }
 
@@ -149,9 +156,16 @@ export class VirtualGossip extends VirtualWorld {
     for (let i = 0; i < size; i++) this.boot(`n${i}`, i === 0 ? undefined : `n${i - 1}`);
   }
 
-  join(at: string, contact: NodeName): void {
-    const to = { name: contact, address: addressOf(contact) };
+  join(at: string, contact: NodeName, contactAt = contact): void {
+    const to = { name: contact, address: addressOf(contactAt) };
     this.#at(at).process.do((node, now) => node.join(to, now));
+  }
+
+  /** Gives a node a machines file, as the machine of each name. */
+  list(at: string, machines: Readonly<Record<NodeName, string>>): void {
+    this.node(at).setMachines(
+      Object.entries(machines).map(([name, machine]) => ({ name, address: addressOf(machine) })),
+    );
   }
 
   /** Kills a process. Messages in flight to it are lost. */
@@ -249,6 +263,7 @@ export class VirtualGossip extends VirtualWorld {
         this.events.push({ at: this.now, node: name, peer, isUp });
       },
       neighborChanged: () => {},
+      ready: () => this.heardWhenReady.set(at, outputs.heard.length),
       displaced: () => {
         assert.ok(this.#shared.has(name), `nobody else is called ${name}`);
         this.displaced.push(name);

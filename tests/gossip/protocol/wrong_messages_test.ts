@@ -46,6 +46,7 @@ function runWithWrongMessages(seed: number): number {
       deliver() {},
       peerChanged() {},
       neighborChanged() {},
+      ready() {},
     };
     const options = {
       ...KNOBS,

@@ -22,6 +22,7 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
     firewalls: [],
     links: [],
     firstMerge: null,
+    rollingRestarts: [],
     settledAt: 60,
     quiescentAt: Infinity,
     endAt: 100,
@@ -175,6 +176,7 @@ Deno.test("each checked property has a description, in verdict order", () => {
     "neighbors",
     "earlier",
     "apart",
+    "restarts",
   ];
   assert.deepEqual(Object.keys(GOSSIP_PROPERTY_DESCRIPTIONS), judged);
 });

@@ -291,6 +291,9 @@ GOSSIP.testBugs(SWARM_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNod
   },
   "resets-ages": { witness: /^node \d+ started at .* and delivered rumor .* as new$/ },
   "names-no-receiver": { witness: /an unrelated node at the address of node \d+ took node/ },
+  "trusts-names": { witness: /an unrelated node at the address of node \d+ took node/ },
+  "ready-at-once": { witness: /node \d+ was ready without rumor/ },
+  "no-handover": { witness: /a rolling restart had lost rumor/ },
 });
 
 const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [

@@ -37,6 +37,15 @@ for (const body of BODIES) {
 const EXTENDED: readonly GossipMessage[] = [
   { ...ENVELOPE, type: "pull", to: "ä" },
   { ...ENVELOPE, type: "join", to: "a", isLink: true, checksum: 2 ** 32 - 1 },
+  {
+    ...ENVELOPE,
+    type: "join",
+    to: "a",
+    toIncarnation: null,
+    isIntroduction: true,
+    phase: "starting",
+  },
+  { ...ENVELOPE, type: "pull", to: "a", toIncarnation: 1_700_000_000_000, phase: "leaving" },
   { ...ENVELOPE, ...GOSSIP_BODIES.push, to: "a", agesMs: [0, 86_400_000] },
   {
     ...ENVELOPE,

@@ -58,7 +58,7 @@ Deno.test("a restarted node recovers its rumors by anti-entropy, and its new one
 const BUG_SCENARIOS: Readonly<Record<string, readonly [actions: string, property: string]>> = {
   "no-anti-entropy": ["send=0@2s&crash=2@5s&restart=2@6s", "everywhere"],
   "forgets-seen": ["send=0@2s", "once"],
-  "highest-only": ["send=0@2s,0@6s&crash=2@5s&restart=2@6s", "everywhere"],
+  "highest-only": ["send=0@2s,0@3s&cut=1/0,2@1.9s-3s", "everywhere"],
   "no-refutation": ["stop=2@2s-7s", "members"],
 };
 
