@@ -24,7 +24,7 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
   } catch (error) {
     throw error instanceof UnreadableLogError ? inputError(error) : error;
   }
-  return 0;
+  return printer.hasSkippedLines ? 1 : 0;
 }
 
 /** Prints the same output for a rotated log as for a single file. */
@@ -35,6 +35,8 @@ class LogPrinter {
   /** The sequence number after which the next message is expected. */
   #lastSeq: number | null = null;
   #isMember = true;
+  /** Whether whole lines were skipped, because they follow zero bytes. */
+  hasSkippedLines = false;
 
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
@@ -47,6 +49,7 @@ class LogPrinter {
       else if (entry.type === "deregistered") this.#handleDeregistration();
       else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
       else if (entry.type === "torn") {
+        this.hasSkippedLines ||= entry.hasLinesAfterZeros;
         const description = entry.hasLinesAfterZeros
           ? "a line with zero bytes, and everything after it"
           : "an incomplete last line";

@@ -49,8 +49,12 @@ export async function runParticipant(
     session?.handleEvent(event);
   });
   session = new ParticipantSession(host, output);
-  for (const { path, bytes } of host.repairs) {
-    terminal.warn(`${path}: removed an incomplete last line of ${bytes} bytes`);
+  for (const { path, bytes, savedTo } of host.repairs) {
+    terminal.warn(
+      savedTo === undefined
+        ? `${path}: removed an incomplete last line of ${bytes} bytes`
+        : `${path}: moved a line with zero bytes, and everything after it, to ${savedTo}`,
+    );
   }
   await output.reportReady(host, config.log, options.exec === undefined);
   serve(terminal, authenticator, PARTICIPANT_METRICS, () => host);

@@ -20,7 +20,7 @@ import { headerMarkers, type LogState } from "../../persistent/protocol/log_stat
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { formatCheckpointLine, formatMarkerLine } from "./log_markers.ts";
 import { isRotationDue, rotateLog, type Rotation, undoRotation } from "./log_rotation.ts";
-import { type LogTail, readLogTail } from "./participant_log_line.ts";
+import { type LogTail, readLogTail, readRange } from "./participant_log_line.ts";
 
 /** How many times in a row the file may be replaced during one write. */
 const MAX_REPLACEMENTS = 5;
@@ -31,11 +31,15 @@ const ROTATION_RETRY_MS = 60_000;
 /** The bytes between two checkpoints. A start reads the log back to the last one. */
 const CHECKPOINT_INTERVAL_BYTES = 4 * 1024 * 1024;
 
+const DAMAGED_SUFFIX = ".damaged";
+
 const NO_LINES = new Uint8Array();
 
 interface OpenedLog {
   readonly size: number;
   readonly tail: LogTail;
+  /** The file to which whole lines were moved from the end of the log, if any were. */
+  readonly savedTo?: string;
 }
 
 /** Another process is using the log. */
@@ -85,7 +89,7 @@ export class LogFile {
     id: MemberId,
     rotation?: Rotation,
     beforeRepair?: () => Promise<void>,
-  ) {
+  ): Promise<OpenedLog & { readonly file: LogFile }> {
     const file = new LogFile(path, id, rotation);
     try {
       return { file, ...await file.#start(beforeRepair) };
@@ -220,7 +224,7 @@ export class LogFile {
   }
 
   async #openAndLock(beforeRepair?: () => Promise<void>): Promise<OpenedLog> {
-    const { info, tail } = await openAndLock(
+    const { info, tail, hasSavedLines } = await openAndLock(
       this.#lock,
       this.#path,
       this.#id,
@@ -231,7 +235,7 @@ export class LogFile {
     this.#checkpointOffset = tail.checkpointOffset;
     this.#writtenAt = info.mtime?.getTime() ?? Date.now();
     this.#mode ??= info.mode;
-    return { size: info.size, tail };
+    return { size: info.size, tail, ...hasSavedLines && { savedTo: this.#path + DAMAGED_SUFFIX } };
   }
 
   /** Opens the file that is now at the path. Returns the header that must be written first. */
@@ -278,13 +282,14 @@ async function openAndLock(
       if (attempt === MAX_REPLACEMENTS || isFileAtPath(info, path)) {
         await beforeRepair?.();
         await undoRotation(path, info);
+        const hasSavedLines = await saveLinesAfter(tail.length, file, info.size, path);
         // Truncate only if necessary, because daily rotation relies on the modification time.
         if (tail.length < info.size) await file.truncate(tail.length);
         // The file may be new, or its last writer may have been killed before a sync.
         await syncFile(file, path, "data")
           .then(() => syncParentFolder(resolvePath(path)))
           .catch((error) => Promise.reject(toWriteError(path, error)));
-        return { info, tail };
+        return { info, tail, hasSavedLines };
       }
     } catch (error) {
       lock.release();
@@ -292,6 +297,31 @@ async function openAndLock(
     }
     lock.release();
   }
+}
+
+/**
+ * Appends the end of a log to another file before it is truncated, if it has whole lines. They follow
+ * zeros, which a crash leaves in unsynced data. But a damaged disk leaves them anywhere, and the
+ * coordinator won't deliver acknowledged messages again.
+ */
+async function saveLinesAfter(
+  offset: number,
+  log: Deno.FsFile,
+  size: number,
+  logPath: string,
+): Promise<boolean> {
+  const bytes = await readRange(log, offset, size);
+  if (!bytes.includes("\n".charCodeAt(0))) return false;
+  const path = logPath + DAMAGED_SUFFIX;
+  try {
+    await Deno.writeFile(path, bytes, { append: true, mode: OWNER_ONLY });
+    using file = await Deno.open(path, { write: true });
+    await syncFile(file, path, "data");
+    await syncParentFolder(path);
+  } catch (error) {
+    throw toWriteError(path, error);
+  }
+  return true;
 }
 
 async function openFile(path: string, mode: number | null): Promise<Deno.FsFile> {

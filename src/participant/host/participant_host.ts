@@ -80,7 +80,11 @@ export class ParticipantHost {
   #closePromise: Promise<void> | null = null;
 
   /** The files from which a torn last line was removed. */
-  readonly repairs: { readonly path: string; readonly bytes: number }[] = [];
+  readonly repairs: {
+    readonly path: string;
+    readonly bytes: number;
+    readonly savedTo?: string | undefined;
+  }[] = [];
 
   /**
    * Opens the log and its queue. The host doesn't contact the coordinator or open a port until the
@@ -96,7 +100,8 @@ export class ParticipantHost {
         queueRepairedBytes = await queue.load();
       });
       const host = new ParticipantHost(options, log, queue);
-      if (log.repairedBytes > 0) host.repairs.push({ path: options.log, bytes: log.repairedBytes });
+      const { repairedBytes: bytes, savedTo } = log;
+      if (bytes > 0) host.repairs.push({ path: options.log, bytes, savedTo });
       if (queueRepairedBytes > 0) {
         host.repairs.push({ path: queue.path, bytes: queueRepairedBytes });
       }

@@ -62,6 +62,8 @@ export class ParticipantLog {
 
   /** The size of the torn last line that was removed on opening, or 0. */
   readonly repairedBytes: number;
+  /** The file that has those bytes now, if they included whole lines. */
+  readonly savedTo: string | undefined;
 
   /**
    * Opens or creates a member's log. If another process holds the lock, call {@linkcode claim}
@@ -76,14 +78,15 @@ export class ParticipantLog {
     rotation?: Rotation,
     beforeRepair?: () => Promise<void>,
   ): Promise<ParticipantLog> {
-    const { file, size, tail } = await LogFile.open(path, id, rotation, beforeRepair);
-    return new ParticipantLog(file, tail.state, size - tail.length);
+    const { file, size, tail, savedTo } = await LogFile.open(path, id, rotation, beforeRepair);
+    return new ParticipantLog(file, tail.state, size - tail.length, savedTo);
   }
 
-  private constructor(file: LogFile, state: LogState, repairedBytes: number) {
+  private constructor(file: LogFile, state: LogState, repairedBytes: number, savedTo?: string) {
     this.#file = file;
     this.#state = this.#durableState = state;
     this.repairedBytes = repairedBytes;
+    this.savedTo = savedTo;
   }
 
   /** The state including all appended lines, synced or not. */

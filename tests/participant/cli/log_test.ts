@@ -64,7 +64,8 @@ ioTest("a log may be saved by an editor, torn, or have gaps", async () => {
     ]
   ) {
     const ending = await read({ "": content! });
-    assert.deepEqual([ending.code, ending.stdout, ending.stderr], [0, shown(1), stderr]);
+    const code = content!.includes("\0") ? 1 : 0;
+    assert.deepEqual([ending.code, ending.stdout, ending.stderr], [code, shown(1), stderr]);
   }
   assert.equal((await read({ "": "" })).code, 0);
   assert.equal((await read({ ".2026-11-21.000001": text })).stdout, shown(1));

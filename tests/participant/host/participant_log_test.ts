@@ -173,7 +173,7 @@ ioTest("a last line that is torn at any position is truncated", async () => {
   }
 });
 
-testLog("zeros from a machine crash are truncated", async (path) => {
+testLog("zeros are truncated, and the lines after them are kept in another file", async (path) => {
   const whole = await writeLog(path, 5);
   const third = whole.length - 60;
   whole.fill(0, third, third + 10);
@@ -181,7 +181,9 @@ testLog("zeros from a machine crash are truncated", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   await log.close();
   assert.equal(log.state.logged, 3);
-  assert.ok(!(await Deno.readFile(path)).includes(0));
+  const kept = await Deno.readFile(path);
+  assert.ok(!kept.includes(0));
+  assert.deepEqual(await Deno.readFile(log.savedTo!), whole.slice(kept.length));
 });
 
 testLog("a torn marker in a new log is truncated", async (path) => {
