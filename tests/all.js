@@ -134,6 +134,7 @@ import "./docs/untyped_test.ts";
 import "./docs/wire_md_test.ts";
 import "./gossip/checkers/check_gossip_test.ts";
 import "./gossip/cli/gossip_parts_test.ts";
+import "./gossip/cli/gossip_restarts_test.ts";
 import "./gossip/cli/gossip_terminal_test.ts";
 import "./gossip/cli/gossip_test.ts";
 import "./gossip/cli/simulate_gossip_test.ts";
@@ -150,6 +151,7 @@ import "./gossip/protocol/neighbors_test.ts";
 import "./gossip/protocol/own_record_test.ts";
 import "./gossip/protocol/pull_limiter_test.ts";
 import "./gossip/protocol/receipts_test.ts";
+import "./gossip/protocol/restarts_test.ts";
 import "./gossip/protocol/rumor_mongering_test.ts";
 import "./gossip/protocol/rumor_packer_test.ts";
 import "./gossip/protocol/rumor_store_test.ts";
@@ -206,8 +208,11 @@ import "./manager/protocol/registry_test.ts";
 import "./manager/wire/manager_messages_test.ts";
 import "./member/checkers/check_members_test.ts";
 import "./member/checkers/invariants_test.ts";
+import "./member/cli/durable_stop_test.ts";
+import "./member/cli/empty_start_test.ts";
 import "./member/cli/member_readiness_test.ts";
 import "./member/cli/member_test.ts";
+import "./member/client/clean_stop_test.ts";
 import "./member/client/snapshot_checker_test.ts";
 import "./member/host/backup/backup_client_test.ts";
 import "./member/host/backup/restore_test.ts";
@@ -226,6 +231,7 @@ import "./member/host/storage/power_cut_test.ts";
 import "./member/host/storage/snapshot_files_test.ts";
 import "./member/protocol/call_stamps_test.ts";
 import "./member/protocol/durable/backup_test.ts";
+import "./member/protocol/durable/clean_stop_test.ts";
 import "./member/protocol/durable/delayed_fetches_test.ts";
 import "./member/protocol/durable/disaster_recovery_test.ts";
 import "./member/protocol/durable/duplicates_test.ts";
@@ -252,6 +258,7 @@ import "./member/protocol/durable/safety/read_test.ts";
 import "./member/protocol/durable/safety/truncation_test.ts";
 import "./member/protocol/durable/sick_members_test.ts";
 import "./member/protocol/join_floods_test.ts";
+import "./member/protocol/log_limit_test.ts";
 import "./member/protocol/ordered_reads_test.ts";
 import "./member/protocol/program_backlog_test.ts";
 import "./member/protocol/program_group_test.ts";
@@ -403,6 +410,7 @@ import "./os/files_test.ts";
 import "./os/find_command_test.ts";
 import "./os/line_buffer_test.ts";
 import "./os/nonblocking_write_test.ts";
+import "./os/owner_record_test.ts";
 import "./os/parse_quantity_test.ts";
 import "./os/pause_test.ts";
 import "./os/process_identity_test.ts";
@@ -411,6 +419,7 @@ import "./os/process_table_test.ts";
 import "./os/resource_holder_test.ts";
 import "./os/self_command_test.ts";
 import "./os/shell_quote_test.ts";
+import "./os/sqlite_vacuum_test.ts";
 import "./os/systemd_notify_test.ts";
 import "./os/text_source_test.ts";
 import "./os/wake_up_timer_test.ts";
@@ -769,6 +778,7 @@ import "./waiter_test.ts";
 /** @import {} from "./multicast/simulator/order_simulation_test.ts" */
 /** @import {} from "./multicast/simulator/path_simulation_test.ts" */
 /** @import {} from "./net/overlapping_bind_test.ts" */
+/** @import {} from "./os/ownership_test.ts" */
 /** @import {} from "./os/sqlite_checkpoint_test.ts" */
 /** @import {} from "./participant/cli/log_test.ts" */
 /** @import {} from "./participant/cli/participant_queue_test.ts" */

@@ -40,7 +40,7 @@ func (group *Group) read(lines *json.Decoder) (failure string, stateErr error) {
 				group.start = line.Start
 				close(group.started)
 			}
-		case "cut-off":
+		case "cut-off", "not-ready":
 			group.isReady.Store(false)
 		case "error":
 			if line.Fatal {

@@ -899,7 +899,7 @@ class Group(asyncio.SubprocessProtocol):
             self.is_ready = not self._is_leaving and self._end is None
             self.start = event["start"]
             self._read_on()  # `applied-wanted` follows, and the program's loop may stop here.
-        elif kind == "cut-off":
+        elif kind in ("cut-off", "not-ready"):
             self.is_ready = False
         return True
 

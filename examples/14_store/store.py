@@ -93,14 +93,15 @@ class Store:
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()
         self.values = Values()
-        self.is_open = self.is_leaving = False
+        self.is_open = False
+        self.stop_signal = 0
         self.batch: list[tuple[Client, Request]] = []
         self.batch_bytes = 0
         self.waiting: dict[asyncio.Future[Any], list[tuple[Client, Request]]] = {}  # by their call
         self.reading: dict[asyncio.Future[None], tuple[Client, Request]] = {}  # by their read
 
     def ask(self, client: Client, id: str | None, request: Request) -> None:
-        if self.is_leaving:
+        if self.stop_signal:
             client.answer(503, "This replica is stopping\n")
         elif not self.is_open:
             client.answer(503, "This replica is cut off from the others\n")
@@ -157,9 +158,9 @@ class Store:
         for (client, _), answer in zip(batch, answers):
             client.answer(*answer)
 
-    def leave(self) -> None:
-        self.loop.remove_signal_handler(signal.SIGTERM)  # A second signal ends the store at once.
-        self.is_leaving = True
+    def leave(self, number: int) -> None:
+        self.loop.remove_signal_handler(number)  # A second signal ends the store at once.
+        self.stop_signal = number
         self.send_batch()
         self.group.leave()
 
@@ -232,12 +233,13 @@ async def main(address: str, *options: str) -> int:
     store, (host, port) = Store(), address.rsplit(":", 1)
     await store.loop.create_server(lambda: Client(store), host, int(port))
     store.group = await mpcomm.join(*options, state=store.values)
-    with contextlib.suppress(NotImplementedError):  # On Windows, SIGTERM can't be caught.
-        store.loop.add_signal_handler(signal.SIGTERM, store.leave)
+    with contextlib.suppress(NotImplementedError):  # On Windows, signals can't be caught.
+        for number in (signal.SIGTERM, signal.SIGINT):
+            store.loop.add_signal_handler(number, store.leave, number)
     await store.follow()
-    if not store.is_leaving:
+    if not store.stop_signal:
         raise ConnectionError("this replica has left the group")
-    return 128 + signal.SIGTERM
+    return 128 + store.stop_signal
 
 
 if __name__ == "__main__":

@@ -111,7 +111,10 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
 
 /** Files that mpcomm writes or reads by default. */
 const FILES: readonly TermDefinition[] = [
-  ["coordinator.db", "The SQLite store of a coordinator, beside its config file, unless --store names another."],
+  [
+    "coordinator.db",
+    "The SQLite store of a coordinator, beside its config file, unless --store names another.",
+  ],
   ["~/.local/state/mpcomm/coordinator/", "Where each coordinator last had its store."],
   [
     "~/.local/state/mpcomm/tokenring/RING-NAME.json",

@@ -114,7 +114,9 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   const { abandonedCount } = node.report;
   if (abandonedCount === 0) return signals.exitCode(0);
   throw new Error(
-    `no other node has confirmed that it has ${plural(abandonedCount, "rumor")} that ${self} stored, ` +
+    `no other node has confirmed that it has ${
+      plural(abandonedCount, "rumor")
+    } that ${self} stored, ` +
       "though one may be running. Check with 'list' at another node, and 'say' again what is missing",
   );
 }

@@ -212,7 +212,9 @@ export class GossipHost implements GossipOutbox {
 
   /** Sets the nodes of the machines file, among which a restarted node looks for its network. */
   setMachines(machines: readonly { name: NodeName; address: Address }[]): void {
-    this.#node.setMachines(machines.map(({ name, address }) => ({ name, address: formatAddress(address) })));
+    this.#node.setMachines(
+      machines.map(({ name, address }) => ({ name, address: formatAddress(address) })),
+    );
   }
 
   /** Leaves the network gracefully, and then closes the sockets. */

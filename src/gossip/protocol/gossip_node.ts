@@ -72,7 +72,8 @@ export class GossipNode {
     const onAllCooled = () => this.#antiEntropy.scheduleEarlyExchanges(this.#now);
     const onEvicted = (key: RumorKey) => this.#mongering.forget(key);
     const membershipOutbox: MembershipOutbox = {
-      send: (address, body, to, incarnation) => this.#overlay.transmit(address, body, to, incarnation),
+      send: (address, body, to, incarnation) =>
+        this.#overlay.transmit(address, body, to, incarnation),
       peerChanged: (name, isUp, address) => this.#overlay.peerChanged(name, isUp, address),
       checkPort: (address) => outbox.checkPort(address),
       displaced: (address) => outbox.displaced(address),
@@ -105,7 +106,9 @@ export class GossipNode {
     this.#membership.receiveEnvelope(message, now);
     this.#overlay.receiveEnvelope(message);
     this.#catchUp.receiveEnvelope(message);
-    for (const rumor of this.#handover?.receive(message, now) ?? []) this.#mongering.confirm(rumor, now);
+    for (const rumor of this.#handover?.receive(message, now) ?? []) {
+      this.#mongering.confirm(rumor, now);
+    }
     switch (message.type) {
       case "push":
       case "offer":
@@ -211,7 +214,13 @@ export class GossipNode {
     this.#now = now;
     this.#leaveStep = "flush";
     this.#overlay.phase = "leaving";
-    this.#handover = new Handover(this.#database, this.#membership, this.#overlay, this.#outbox, now);
+    this.#handover = new Handover(
+      this.#database,
+      this.#membership,
+      this.#overlay,
+      this.#outbox,
+      now,
+    );
     this.#mongering.startFlush(now);
     this.#advanceLeave(now);
   }

@@ -113,7 +113,9 @@ export class RumorDatabase {
    */
   digestWithNextRumor(): DigestEntry[] {
     const { name: origin, run } = this.#options;
-    const others = this.seen.digest().filter((entry) => entry.origin !== origin || entry.run !== run);
+    const others = this.seen.digest().filter((entry) =>
+      entry.origin !== origin || entry.run !== run
+    );
     return [...others.slice(1 - MAX_RUNS), { origin, run, ranges: [[1, this.#lastSeq + 1]] }];
   }
 

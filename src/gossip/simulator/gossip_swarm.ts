@@ -89,7 +89,11 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
     ...drawAntiEntropy(),
     ...drawShape(),
     ...drawExpiry(),
-    faults: { ...faults, shortOutages: chance(0.25) ? 1 : 0, rollingRestarts: chance(0.25) ? 1 : 0 },
+    faults: {
+      ...faults,
+      shortOutages: chance(0.25) ? 1 : 0,
+      rollingRestarts: chance(0.25) ? 1 : 0,
+    },
   };
   return {
     ...options,

@@ -30,7 +30,12 @@ export class Outsider {
   readonly #node: GossipNode;
 
   constructor(settings: GossipSettings, self: Contact, machines: readonly Contact[]) {
-    this.#node = new GossipNode({ ...settings, ...self, ...PROCESS }, SILENT_OUTBOX, new Random(0), 0);
+    this.#node = new GossipNode(
+      { ...settings, ...self, ...PROCESS },
+      SILENT_OUTBOX,
+      new Random(0),
+      0,
+    );
     this.#node.setMachines(machines.map(({ name }) => ({ name, address: `other-${name}:1` })));
   }
 

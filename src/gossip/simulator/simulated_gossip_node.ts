@@ -531,7 +531,8 @@ class ExchangeRecorder implements ExchangeLog {
     if (message.type !== "digest" && message.type !== "supply") return;
     if (this.#replies !== null) return void this.#replies.push({ to, message });
     // The catch-up and the handover have their own schedules.
-    const isCatchUp = message.phase === "starting" && message.type === "digest" && !message.isOpening;
+    const isCatchUp = message.phase === "starting" && message.type === "digest" &&
+      !message.isOpening;
     if (isCatchUp || message.phase === "leaving") return;
     this.add({ step: "opened", sent: { to, message } });
   }
@@ -541,7 +542,9 @@ class ExchangeRecorder implements ExchangeLog {
     if (message.type !== "digest" && message.type !== "supply") return gossip.receive(message, now);
     const from = message.from.address;
     // A restarted process ignores the members that it has yet to hear of.
-    if (!gossip.accepts(message) && !gossip.members.slice(1).some(({ address }) => address === from)) {
+    if (
+      !gossip.accepts(message) && !gossip.members.slice(1).some(({ address }) => address === from)
+    ) {
       return gossip.receive(message, now);
     }
     const deliveriesBefore = this.#deliveryCount;

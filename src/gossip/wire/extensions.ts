@@ -10,7 +10,15 @@
 import { invalidField } from "../../codec/validation.ts";
 import { type GossipMessage, type MemberRecord, PHASES } from "../protocol/messages.ts";
 
-const TAGS = { receiver: 1, link: 2, checksum: 3, ages: 4, incarnation: 5, phase: 6, introduction: 7 } as const;
+const TAGS = {
+  receiver: 1,
+  link: 2,
+  checksum: 3,
+  ages: 4,
+  incarnation: 5,
+  phase: 6,
+  introduction: 7,
+} as const;
 
 const RADIX = 36;
 
@@ -33,7 +41,9 @@ export function writeExtensions(message: GossipMessage): MemberRecord[] {
     records.push({ name, address, incarnation: 0, state: "left" });
   };
   const { toIncarnation, phase } = message;
-  if (toIncarnation !== undefined) add(TAGS.incarnation, toIncarnation === null ? [] : [toIncarnation]);
+  if (toIncarnation !== undefined) {
+    add(TAGS.incarnation, toIncarnation === null ? [] : [toIncarnation]);
+  }
   if (phase !== undefined) add(TAGS.phase, [PHASES.indexOf(phase)]);
   if (message.isLink) add(TAGS.link, []);
   if (message.type === "join" && message.isIntroduction) add(TAGS.introduction, []);
@@ -69,7 +79,9 @@ export function readExtensions(message: GossipMessage): GossipMessage {
   if (incarnations !== undefined) extended.toIncarnation = incarnations[0] ?? null;
   const phase = PHASES[valuesByTag.get(TAGS.phase)?.[0] ?? PHASES.length];
   if (phase !== undefined) extended.phase = phase;
-  if (extended.type === "join" && valuesByTag.has(TAGS.introduction)) extended.isIntroduction = true;
+  if (extended.type === "join" && valuesByTag.has(TAGS.introduction)) {
+    extended.isIntroduction = true;
+  }
   const checksum = valuesByTag.get(TAGS.checksum)?.[0];
   if (extended.type === "join" && checksum !== undefined) extended.checksum = checksum;
   const agesMs = valuesByTag.get(TAGS.ages);

@@ -192,7 +192,8 @@ const entries = table(
 );
 
 /** A body without the fields that `extensions.ts` encodes. */
-type BaseBody<Body> = Body extends unknown ? Omit<Body, "agesMs" | "checksum" | "isIntroduction"> : never;
+type BaseBody<Body> = Body extends unknown ? Omit<Body, "agesMs" | "checksum" | "isIntroduction">
+  : never;
 
 const envelope = new Tuple<Pick<Envelope, "from" | "updates">>({ from: member, updates: members });
 

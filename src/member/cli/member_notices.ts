@@ -95,6 +95,8 @@ export class MemberNotices {
           this.setPhase("joining", `${STATUS_BY_PHASE.joining}: ${event.reason}`);
         }
         return terminal.warn(event.reason);
+      case "not-ready":
+        return this.setPhase("loading", event.reason);
       case "diverged":
         return terminal.warn(
           `${describeDivergence(event.members, event.from, event.to)}. ${DIVERGENCE_CAUSES}`,

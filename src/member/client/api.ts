@@ -87,6 +87,8 @@ export type GroupEvent =
   }
   /** This program is in the group and has caught up. The event repeats after each `cut-off`. */
   | { readonly type: "ready"; readonly start: GroupStart }
+  /** A majority of the replicas has other values. `ready` follows when this one agrees again. */
+  | { readonly type: "not-ready"; readonly reason: string }
   /** Too many members are unreachable; nothing is delivered until the next view. */
   | { readonly type: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
   /**

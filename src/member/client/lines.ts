@@ -33,7 +33,7 @@ type OtherLine =
   | { readonly event: "listening"; readonly name: string; readonly reads?: boolean }
   | { readonly event: "readable"; readonly count: number }
   | { readonly event: "pause" | "resume" | "ready" | "cut-off" | "left" | "applied-wanted" }
-  | { readonly event: "warning" | "error"; readonly reason: string };
+  | { readonly event: "warning" | "error" | "not-ready"; readonly reason: string };
 
 export function toMessage(
   { sender, seq, self = false, text, base64, position }: DeliverLine,

@@ -271,7 +271,7 @@ export class Replica<Result> implements Group<Result> {
         this.#reads.answer(line.count);
       } else {
         if (line.event === "ready") this.#isReady = true;
-        else if (line.event === "cut-off") this.#isReady = false;
+        else if (line.event === "cut-off" || line.event === "not-ready") this.#isReady = false;
         this.#isProcessing = false;
         yield toEvent(line);
       }

@@ -90,6 +90,7 @@ echo '{"event":"listening","name":"ada"}'
 echo '{"event":"ready","start":"first"}'
 echo '{"event":"cut-off","from":["ben"],"reason":"unreachable"}'
 echo '{"event":"ready","start":"joined"}'
+echo '{"event":"not-ready","reason":"differs"}'
 read -r line
 printf 'mpcomm member: warning: \\n1 message is lost\\n' >&2
 exit 1
@@ -99,10 +100,10 @@ exit 1
     const seen = [group.isReady];
     const hasSeenAll = Promise.withResolvers<void>();
     const loop = (async () => {
-      for await (const _event of group) if (seen.push(group.isReady) === 4) hasSeenAll.resolve();
+      for await (const _event of group) if (seen.push(group.isReady) === 5) hasSeenAll.resolve();
     })();
-    await inTime(hasSeenAll.promise, "fourth event");
-    assert.deepEqual(seen, [false, true, false, true]);
+    await inTime(hasSeenAll.promise, "fifth event");
+    assert.deepEqual(seen, [false, true, false, true, false]);
     const message = "1 message is lost";
     await Promise.all([loop, group.leave()].map((each) => assert.rejects(each, { message })));
   },

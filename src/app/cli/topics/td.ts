@@ -87,7 +87,8 @@ export const blocks = [
   ),
   heading("Try it"),
   examples({
-    "coordinator --listen 127.0.0.1:5100 --td 5 --fresh": "start a coordinator; then, in another terminal:",
+    "coordinator --listen 127.0.0.1:5100 --td 5 --fresh":
+      "start a coordinator; then, in another terminal:",
     "participant --id a --log a.log --coordinator 127.0.0.1:5100 --exec join":
       "type disconnect, let others send, then join before or after 5 s",
     "simulate persistent --td 2s --disconnects 20% --seed 1": "check the rule under crashes",

@@ -31,7 +31,7 @@ export function toStorageError(directory: string, cause: unknown): StorageError 
     return new StorageError(
       "damaged",
       `${directory} is damaged: ${damage}. If a majority of the other members is intact, move ` +
-        "this directory aside, and start with an empty one",
+        "this directory aside, and start with an empty one and --replace",
     );
   }
   if (cause instanceof OwnedError) {

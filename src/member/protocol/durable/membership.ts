@@ -206,7 +206,7 @@ export class Membership {
       if (this.#otherContacts.length === 0) return;
       context.warn(
         "this member has a restored backup: the new group starts once everybody else in the " +
-          "machines file runs with an empty data directory",
+          "machines file runs with an empty data directory and --replace",
       );
     } else if (isUnconfirmedCopy) {
       context.warn(`the data directory has been copied, moved or restored: ${COPY_NEEDS}`);
@@ -624,9 +624,10 @@ export class Membership {
     this.#context.refuse(
       addressee === null
         ? `${name} has been removed from the group; to bring it back, run mpcomm member add, and ` +
-          "start it with an empty data directory"
+          "start it with an empty data directory and --replace"
         : `this data directory no longer counts for ${name}, which has been replaced or added ` +
-          "again; to use this machine again, move the directory aside, and start it with an empty one",
+          "again; to use this machine again, move the directory aside, and start it with an empty " +
+          "one and --replace",
     );
   }
 

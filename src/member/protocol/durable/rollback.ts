@@ -110,5 +110,6 @@ function knowsOfLostCommits({ status, addressee }: Heartbeat, { view }: MemberSt
 function describeChoice(directory: string): string {
   return "To continue from this member's messages, stop all members, and run " +
     `mpcomm member recover ${directory} here; the new group lacks what the others have delivered ` +
-    "without this member. To continue from theirs, move this directory aside, and restart the member";
+    "without this member. To continue from theirs, move this directory aside, and restart the member " +
+    "with --replace";
 }
