@@ -48,7 +48,17 @@ export interface TargetOptions {
   readonly signal: AbortSignal;
 }
 
-const STORE_SUFFIXES = ["", "-wal", "-shm", "-journal", "-marker", "-reserve", "-lock"];
+const STORE_SUFFIXES = [
+  "",
+  "-wal",
+  "-shm",
+  "-journal",
+  "-marker",
+  "-reserve",
+  "-lock",
+  "-owner",
+  "-owner.new",
+];
 
 /** Opens the destination store that an option names. */
 export async function openTarget(

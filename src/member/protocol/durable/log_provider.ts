@@ -74,7 +74,11 @@ export class LogProvider {
     const log = this.#log;
     const { store, snapshotIndex, state: { snapshot, view } } = log;
     if (snapshotIndex !== this.#snapshotIndex) {
-      this.#previousSnapshotIndex = this.#snapshotIndex;
+      // A member that lacks far more than the snapshot's size is served faster by the snapshot.
+      const coveredBytes = store.bytesAfter(Math.max(this.#snapshotIndex, store.firstIndex - 1)) -
+        store.bytesAfter(snapshotIndex);
+      const isWorthKeeping = coveredBytes <= Math.max(maxLogBytes / 32, 4 * snapshot!.sizeBytes);
+      this.#previousSnapshotIndex = isWorthKeeping ? this.#snapshotIndex : snapshotIndex;
       this.#snapshotIndex = snapshotIndex;
     }
     const isTooOld = (index: number) =>
