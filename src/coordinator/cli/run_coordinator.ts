@@ -40,7 +40,7 @@ import {
 } from "./coordinator_output.ts";
 import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
 import { removeMember } from "./run_status.ts";
-import { findDefaultStore, StoreRecord } from "./store_location.ts";
+import { configFile, findDefaultStore, StoreRecord } from "./store_location.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
 export interface CoordinatorOptions
@@ -63,11 +63,12 @@ export async function runCoordinator(
   using signals = catchSignals({ terminal });
   const config = await resolveConfig(options);
   const natsLocation = parseNatsUrl("--store", options.store ?? "");
+  const configPath = configFile(options.config);
   const store = natsLocation === null
-    ? options.store ?? findDefaultStore(options.config)
+    ? options.store ?? findDefaultStore(configPath)
     : formatNatsUrl(natsLocation);
   const record = natsLocation === null
-    ? StoreRecord.forFile(store, options.store, options.config, config.listen.port)
+    ? StoreRecord.forFile(store, options.store, configPath, config.listen.port)
     : new StoreRecord(store);
   const authenticator = await createAuthenticator(options, terminal);
   const checkDurability = (acknowledgement: Acknowledgement) =>

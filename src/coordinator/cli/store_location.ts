@@ -15,13 +15,18 @@ const RECORD_FORMAT = 1;
 
 const FRESH_REMEDY = "or start a new group with --fresh";
 
+/** Returns CONFIG, unless it names a file descriptor, as a shell's `<(...)` does. */
+export function configFile(config: string | undefined): string | undefined {
+  return /^\/(?:dev|proc\/[^/]+)\/(?:stdin|fd\/\d+)$/.test(config ?? "") ? undefined : config;
+}
+
 /**
  * Returns the path of the default store: beside CONFIG, unless only the working directory has one.
  *
  * @throws {UsageError} if both places have a store.
  */
 export function findDefaultStore(config: string | undefined): string {
-  if (config === undefined || config.startsWith("/dev/")) return DEFAULT_STORE;
+  if (config === undefined) return DEFAULT_STORE;
   if (realpathSync(dirname(config)) === realpathSync(".")) return DEFAULT_STORE;
   const besideConfig = join(dirname(config), DEFAULT_STORE);
   if (!hasStoreFiles(DEFAULT_STORE)) return besideConfig;
@@ -43,12 +48,18 @@ export class StoreRecord {
   readonly #location: string;
   readonly #path: string | null;
   readonly #lastLocation: string | null;
+  readonly #isPerFolder: boolean;
 
-  /** @param key The parts of the command line that identify the store in any working directory. */
-  constructor(location: string, key: readonly unknown[] = [location]) {
+  /**
+   * @param key The parts of the command line that identify the store in any working directory.
+   * @param isPerFolder Whether the store's path depends on the working directory. A store that is
+   * gone from another one was then probably in a temporary folder.
+   */
+  constructor(location: string, key: readonly unknown[] = [location], isPerFolder = false) {
     const folder = stateFolder();
     const hash = createHash("sha256").update(JSON.stringify(key)).digest("hex").slice(0, 32);
     this.#location = location;
+    this.#isPerFolder = isPerFolder;
     this.#path = folder && join(folder, "coordinator", `${hash}.json`);
     this.#lastLocation = this.#path && readLocation(this.#path);
   }
@@ -65,7 +76,8 @@ export class StoreRecord {
   ): StoreRecord {
     const coordinator = config === undefined ? port : resolve(config);
     if (coordinator === 0 || isAbsolute(option ?? "")) return new StoreRecord(resolve(path));
-    return new StoreRecord(resolve(path), [coordinator, option ?? DEFAULT_STORE]);
+    const isPerFolder = config === undefined || option !== undefined;
+    return new StoreRecord(resolve(path), [coordinator, option ?? DEFAULT_STORE], isPerFolder);
   }
 
   /** @throws {UsageError} if opening the file would start an empty store in place of another. */
@@ -78,8 +90,10 @@ export class StoreRecord {
       );
     }
     if (stats !== undefined || last === null) return;
-    if (last === path) throw new UsageError(this.#describeMissing());
-    if (!existsSync(last)) return;
+    if (!existsSync(last)) {
+      if (this.#isPerFolder && last !== path) return;
+      throw new UsageError(this.#describeMissing());
+    }
     throw new UsageError(
       `${path} doesn't exist, and this coordinator last ran on another store: continue with ` +
         `--store ${shellQuote(last)}, ${FRESH_REMEDY}`,
@@ -111,7 +125,7 @@ export class StoreRecord {
   }
 
   #describeMissing(): string {
-    return `the store ${this.#location} is missing, although a coordinator has used it: mount ` +
+    return `the store ${this.#lastLocation} is missing, although a coordinator has used it: mount ` +
       `its volume, restore a backup, ${FRESH_REMEDY}`;
   }
 }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
+import { configFile } from "../../../src/coordinator/cli/store_location.ts";
 import { RunningProcess } from "../../cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -74,6 +75,25 @@ ioTest("a store in the working directory is never ignored", async () => {
   await machine.refuses("group", ["c.conf"], /continue with --store \S*elsewhere.coordinator\.db/);
   assert.equal(await machine.serve("group", "cem", "c.conf", "--fresh"), "cem");
   await machine.refuses("elsewhere", [machine.config], /both .* are stores: choose one/);
+});
+
+ioTest("an unmounted working directory doesn't move the store beside the config file", async () => {
+  using machine = new Machine();
+  await machine.serve("elsewhere", "ada", ...machine.listen);
+  await machine.serve("elsewhere", "ben", machine.config);
+  Deno.renameSync(`${machine}/elsewhere`, `${machine}/unmounted`);
+  Deno.mkdirSync(`${machine}/elsewhere`);
+  for (const folder of ["elsewhere", "group"]) {
+    await machine.refuses(folder, [machine.config], /elsewhere.coordinator\.db is missing/);
+  }
+  assert.equal(await machine.serve("elsewhere", "cem", machine.config, "--fresh"), "cem");
+});
+
+Deno.test("a config that is piped in has no folder for the store", () => {
+  for (const path of ["/dev/stdin", "/dev/fd/63", "/proc/self/fd/11"]) {
+    assert.equal(configFile(path), undefined);
+  }
+  for (const path of ["/dev/shm/c.conf", "fd/1"]) assert.equal(configFile(path), path);
 });
 
 for (const store of [[], ["--store", "group.db"]]) {
