@@ -52,6 +52,8 @@ export class GossipSession {
    */
   readonly #movedAddresses = new Map<string, GroupMember["address"]>();
   readonly #quitResolvers = Promise.withResolvers<void>();
+  /** Whether another node has been up. The membership list may have forgotten it since. */
+  #hasMetPeer = false;
   #hasQuit = false;
 
   constructor(file: GossipMachines, node: SessionNode, output: GossipOutput) {
@@ -67,6 +69,7 @@ export class GossipSession {
 
   /** Prints an event of the node. */
   handleEvent(event: GossipEvent): void {
+    if (event.type === "peer") this.#hasMetPeer = true;
     this.output.printEvent(event);
   }
 
@@ -127,10 +130,9 @@ export class GossipSession {
     const [name = "", ...extraArgs] = args.trim().split(/\s+/);
     if (name === "") throw new UsageError("the node's name is missing: add NAME");
     if (extraArgs.length > 0) throw new UsageError("expected only one name");
-    const { peers } = this.#node.report;
-    const isPeerUp = peers.some((peer) => peer.name === name && isUp(peer));
+    const isPeerUp = this.#node.report.peers.some((peer) => peer.name === name && isUp(peer));
     // A node that isn't up may be in another network by now, which only a new `add` joins.
-    const mayAddAgain = !isPeerUp && peers.length > 0;
+    const mayAddAgain = !isPeerUp && this.#hasMetPeer;
     assertCanAdd(name, this.#machinesFile, mayAddAgain ? [] : [...this.#addedNames]);
     this.#join(name);
     this.output.ok("add", isPeerUp ? `connected to ${name}` : `looking for ${name}`, { name });

@@ -36,6 +36,10 @@ import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 /** How long a node that has left waits for its last messages to be sent. */
 const DRAIN_TIMEOUT_MS: Millis = 10_000;
 
+/** A node that ignores this one as an outsider is as silent as one behind a firewall. */
+const OUTSIDER_REMEDY =
+  "If that node runs, but its machines file lists no node of this network, type 'add NAME' here";
+
 export interface GossipHostOptions
   extends
     MongeringOptions,
@@ -159,7 +163,7 @@ export class GossipHost implements GossipOutbox {
           this.#applyInput((now) => this.#node.retry(peer.name, now));
         }
       },
-      onWarning,
+      onWarning: (reason) => onWarning(`${reason}. ${OUTSIDER_REMEDY}`),
     });
   }
 

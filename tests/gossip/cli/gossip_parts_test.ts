@@ -206,6 +206,14 @@ Deno.test("an invalid command is refused with a reason", () => {
   }
 });
 
+Deno.test("a node that went down can be added again, even after it is forgotten", () => {
+  const { session, did } = sessionOf();
+  session.feed("add b");
+  session.handleEvent({ type: "peer", name: "b", isUp: false });
+  session.feed("add b");
+  assert.deepEqual(did, ["join b 7002", "join b 7002"]);
+});
+
 Deno.test("a session answers each command once", () => {
   const { session, did, streams } = sessionOf();
   session.addInitialPeers(["b"]);
@@ -263,6 +271,7 @@ Deno.test("a node that has left or died may be added again", () => {
   );
   for (const { session } of [left!, dead!]) {
     session.feed("add b");
+    session.handleEvent({ type: "peer", name: "b", isUp: false });
     session.feed("add b");
   }
   assert.equal(left!.did.length, 2);

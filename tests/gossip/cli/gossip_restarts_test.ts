@@ -48,3 +48,17 @@ ioTest("networks with the same names merge at a reused address only by add", asy
   await ask(a, "add b");
   await hears(b, "ours");
 });
+
+ioTest("the warning about an added node that has forgotten its network advises add", async () => {
+  await using network = Gossips.of("a", "b");
+  await using alone = new Gossips(["a"], [network.addresses[0]!]);
+  const formerA = alone.start("a");
+  const b = network.start("b", "--add", "a");
+  await ask(b, "say hello");
+  await hears(formerA, "hello");
+  await formerA.stop();
+  const a = alone.start("a");
+  assert.match(await b.complaint(/no answer over UDP from a .*\n/), /'add NAME'/);
+  await ask(b, "add a");
+  await hears(a, "hello");
+});
