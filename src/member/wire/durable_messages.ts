@@ -138,6 +138,7 @@ const decodeMembershipMessage = messages<Heartbeat | PaxosMessage>({
       wasBusy: boolean,
     })),
     committedIndex: optional(count),
+    baseIndex: optional(count),
     isClaimant: optional(boolean),
     refusal: optional(record<Refusal>({ processId: uint32, incumbent: member })),
   },

@@ -76,6 +76,8 @@ export const DATAGRAMS: readonly DurableMessage[] = [
   {
     ...HEARTBEAT,
     replica: { compareAt: 7, digest: { index: 5, value: "json:0a" }, wasBusy: false },
+    committedIndex: 6,
+    baseIndex: 4,
   },
   {
     ...HEARTBEAT,

@@ -174,7 +174,7 @@ export class DurableGroup {
   #hasGivenUpMessages = false;
   /** When a leaving process ended its part in the group. It then only serves its program. */
   #stoppedAt: Millis | null = null;
-  /** The highest commit index that a peer has reported in that view. */
+  /** How much of that view's log a peer has reported as committed. */
   #peerCommit = { view: NO_VIEW, index: 0 };
   /** Since when the program has owed a snapshot; null if it owes none. */
   #snapshotOwedSince: Millis | null = null;
@@ -741,13 +741,16 @@ export class DurableGroup {
     if (groupId === this.#log.state.groupId) this.#feed.observeLog(lastIndex, now);
   }
 
-  #observeCommit({ status, lineage, committedIndex = 0 }: Heartbeat): void {
+  /** The next view may commit this view's last entries too: those up to its `baseIndex`. */
+  #observeCommit({ status, lineage, committedIndex = 0, baseIndex = 0 }: Heartbeat): void {
     const { viewNumber: view, state } = this.#log;
-    const isSameView = status.groupId === state.groupId && status.view === view &&
-      lineage[0] === state.view?.lineage[0];
-    if (!isSameView) return;
+    const viewsAhead = status.view - view;
+    const isRelated = status.groupId === state.groupId && (viewsAhead === 0 || viewsAhead === 1) &&
+      lineage[viewsAhead] === state.view?.lineage[0];
+    if (!isRelated) return;
+    const index = viewsAhead === 0 ? committedIndex : Math.min(committedIndex, baseIndex);
     const knownIndex = this.#peerCommit.view === view ? this.#peerCommit.index : 0;
-    this.#peerCommit = { view, index: Math.max(knownIndex, committedIndex) };
+    this.#peerCommit = { view, index: Math.max(knownIndex, index) };
   }
 
   #makeReply(request: FetchRequest, now: Millis): FetchReply {
@@ -772,8 +775,9 @@ export class DurableGroup {
 
   #withReplicaReport(message: DurableMessage): DurableMessage {
     if (message.type !== "heartbeat") return message;
-    const { committedIndex } = this.#log;
-    return { ...message, committedIndex, replica: this.#comparison.report(this.#part.current) };
+    const { committedIndex, baseIndex } = this.#log;
+    const replica = this.#comparison.report(this.#part.current);
+    return { ...message, committedIndex, baseIndex, replica };
   }
 
   #startView(view: DurableView, now: Millis): void {

@@ -119,8 +119,9 @@ export interface Heartbeat {
   readonly addressee: KnownEntry | null;
   /** Omitted by older members. */
   readonly replica?: ReplicaReport | undefined;
-  /** See `DurableLog`. Omitted by older members. */
+  /** For these two, see `DurableLog`. Omitted by older members. */
   readonly committedIndex?: number | undefined;
+  readonly baseIndex?: number | undefined;
   /** Whether the sender's own view has another address for it. Earlier releases don't say. */
   readonly isClaimant?: boolean | undefined;
   readonly refusal?: Refusal | undefined;

@@ -1,6 +1,7 @@
 /** After a clean stop, no program applies a message that any program had applied before. */
 
 import assert from "node:assert/strict";
+import { makeSick } from "../../../../src/member/simulator/durable/sickness.ts";
 import { stepUntil } from "../../../bounded_loops.ts";
 import { Scene } from "./scene.ts";
 
@@ -52,6 +53,18 @@ Deno.test("members that stop at any step of a commit store the same snapshot", (
     const count = scene.deliveredMessages.size;
     assert.deepEqual(snapshotIndices(scene), [count, count, count], `step ${stepCount}`);
   }
+});
+
+Deno.test("a member that stops before the next view commits its last entry doesn't apply it later", () => {
+  const scene = started();
+  scene.send("b");
+  makeSick(scene, scene.server("c"), { kind: "slow-disk", syncMs: 100 }, 2000);
+  scene.process("b").program.send();
+  scene.run(30);
+  assert.equal(scene.process("a").store.lastIndex, 2);
+  stop(scene, "a");
+  stop(scene, "bc");
+  assert.deepEqual(listReapplied(scene, "abc"), []);
 });
 
 Deno.test("a stop waits for an earlier request, and then asks again", () => {
