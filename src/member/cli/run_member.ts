@@ -136,6 +136,8 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   // messages.
   const isProgramAttached = options.socket !== undefined || !Deno.stdin.isTerminal();
   if (isProgramAttached) await waitAtMost(STOP_GRACE_MS, member.stopRequested);
+  // Nobody types a last snapshot after Ctrl-C.
+  else if (signals.stop.aborted) streams.input.destroy();
   await member.close();
   // The failure, if any, has already been printed.
   if (member.failure instanceof UsageError || member.isFailurePermanent) return EXIT_USAGE;

@@ -1,6 +1,7 @@
 /** The snapshots that a real member stores when it stops, and for a backup. */
 
 import assert from "node:assert/strict";
+import { ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { type RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
@@ -55,6 +56,18 @@ ioTest("a program that closes its pipe is warned that its messages will be repla
   await a.closeInput();
   assert.match((await a.end()).stderr, /warning: .*no snapshot.* from position 1 again/);
   assert.equal(a.events("warning").length, 1);
+});
+
+testWith("a pseudo-terminal")("after Ctrl-C, nobody is expected to type a snapshot", async () => {
+  await using group = new DurableMembers("a");
+  const a = group.start("a", [], ON_TERMINAL);
+  await a.output(/"ready"/);
+  await a.type('{"multicast":"one"}\n');
+  await a.output(/"deliver"/);
+  await a.type("\x03");
+  await a.output(/"snapshot-wanted"/);
+  await a.type('{"snapshot":["one"]}\n').catch(() => {});
+  await a.output(/gave no snapshot/);
 });
 
 ioTest("a restored group replays nothing from before its backup", async () => {
