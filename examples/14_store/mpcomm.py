@@ -663,6 +663,9 @@ class PendingReads:
 EVENTS_MAX = 10_000
 UNREADY_EVENTS_MAX = 4
 
+# How long a leave waits for the program's loop to take its next event.
+LOOP_TIMEOUT_S = 1
+
 _CHANGES = {"deliver", "restore"}
 _CONTROLS = {"pause", "resume", "applied-wanted"}
 _ACTIONS = {
@@ -769,6 +772,7 @@ class Group(asyncio.SubprocessProtocol):
         self._failure: str | None = None
         self._is_leaving = False
         self._leaves: list[asyncio.Future[None]] = []
+        self._loop_task: asyncio.Task[Any] | None = None  # the one that last began to read events
 
     async def multicast(self, text: str) -> int:
         """Sends a text to all members, and returns its number: its delivery has that `seq`, and `self`.
@@ -852,12 +856,17 @@ class Group(asyncio.SubprocessProtocol):
         self._write({"leave": True})
         self._is_leaving, self.is_ready = True, False
         self._read_on()
+        task = self._loop_task
+        has_other_reader = task is not None and not task.done() and task is not asyncio.current_task()
+        if self._data is not None and self._state is None and not has_other_reader:
+            self._close_input_if_stuck(None)
         left = asyncio.get_running_loop().create_future()
         left.add_done_callback(lambda _: left.cancelled() or left.exception())  # Awaiting is optional.
         self._leaves.append(left)
         return left
 
     async def __aiter__(self) -> AsyncIterator[dict[str, Any]]:
+        self._loop_task = asyncio.current_task()
         while self._events or self._end is None:
             self._applied_changes = self._taken_changes
             if self._reports_due:
@@ -872,6 +881,14 @@ class Group(asyncio.SubprocessProtocol):
                 await self._next_change()
         if not self._has_left:
             raise self._error()
+
+    def _close_input_if_stuck(self, earlier_event: dict[str, Any] | None) -> None:
+        """Keeps a durable member from waiting for the last snapshot of a loop that has stopped."""
+        event = self._events[0] if self._events else None
+        if event is not None and event is earlier_event:
+            self._input.close()
+        elif self._end is None:
+            asyncio.get_running_loop().call_later(LOOP_TIMEOUT_S, self._close_input_if_stuck, event)
 
     def _process(self, event: dict[str, Any]) -> bool:
         """Processes the next event, and returns whether the program's loop gets it."""

@@ -74,6 +74,31 @@ class OwnLoopTest(unittest.IsolatedAsyncioTestCase):
         self.group.leave()
         self.assertEqual(self.written(), [{"read": True}, {"read": True}, {"leave": True}])
 
+    async def test_a_leave_after_the_loop_tells_a_durable_member_that_no_snapshot_comes(self):
+        closed = asyncio.Event()
+        self.pipe.close = closed.set
+        self.group._data = "data"
+        self.send(DELIVER)
+        await self.next_event()
+        self.group.leave()
+        self.send({"event": "snapshot-wanted", "file": "snapshot"})
+        await asyncio.wait_for(closed.wait(), 60)
+
+    async def test_a_slow_loop_in_another_task_may_still_give_its_last_snapshot(self):
+        async def handle_slowly():
+            async for _ in self.group:
+                await asyncio.sleep(60)
+
+        self.group._data = "data"
+        self.send(DELIVER, {"event": "snapshot-wanted", "file": "snapshot"})
+        loop = asyncio.ensure_future(handle_slowly())
+        await asyncio.sleep(0)
+        with mock.patch("mpcomm._group.LOOP_TIMEOUT_S", 0):
+            self.group.leave()
+            await asyncio.sleep(0.05)
+        self.pipe.close.assert_not_called()
+        loop.cancel()
+
     async def test_a_snapshot_may_have_a_digest(self):
         with tempfile.TemporaryDirectory() as folder:
             self.send({"event": "snapshot-wanted", "file": f"{folder}/snapshot"})
