@@ -274,7 +274,7 @@ const BUGS: readonly GossipBug[] = [
     makeNode: withModifiedSends(({ to: _to, isLink: _isLink, ...message }) => message),
   },
   {
-    // correct: a message names the receiver's process, and a stranger's other messages are ignored.
+    // correct: a message names the receiver's process, and an outsider's other messages are ignored.
     name: "trusts-names",
     explanation:
       "messages name their receiver but not its process, so an unrelated network that gets a dead " +
