@@ -102,6 +102,8 @@ class Sender {
       address,
       takeOver: false,
     });
+    // A new session needs a new fencing token. A request that fetched it would leave its bracket.
+    await this.#ask({ type: "move", id, session, address });
     const [gone] = await this.#between({ type: "disconnect", id, session });
     await until(performance.now() + TD_MS + offsetMs);
     const [back, cursor] = await this.#between({
