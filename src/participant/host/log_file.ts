@@ -311,7 +311,7 @@ async function saveLinesAfter(
   logPath: string,
 ): Promise<boolean> {
   const bytes = await readRange(log, offset, size);
-  if (!bytes.includes("\n".charCodeAt(0))) return false;
+  if (!bytes.includes(0) || !bytes.includes("\n".charCodeAt(0))) return false;
   const path = logPath + DAMAGED_SUFFIX;
   try {
     await Deno.writeFile(path, bytes, { append: true, mode: OWNER_ONLY });

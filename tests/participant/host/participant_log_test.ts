@@ -194,6 +194,13 @@ testLog("a torn marker in a new log is truncated", async (path) => {
   }
 });
 
+testLog("a store marker that has lost its epochs isn't saved as damage", async (path) => {
+  const intact = "# store x after 0 for a\n# epochs e@0\n";
+  await Deno.writeTextFile(path, `${intact}# store y after 0 for a\n# epo`);
+  assert.equal((await stateOf(path)).store, "x");
+  await assert.rejects(Deno.stat(`${path}.damaged`), Deno.errors.NotFound);
+});
+
 ioTest("another file is refused and left as it is", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notes.txt`;
