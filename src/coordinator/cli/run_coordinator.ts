@@ -68,7 +68,7 @@ export async function runCoordinator(
     ? options.store ?? findDefaultStore(configPath)
     : formatNatsUrl(natsLocation);
   const record = natsLocation === null
-    ? StoreRecord.forFile(store, options.store, configPath, config.listen.port)
+    ? StoreRecord.forFile(store, options.store, configPath, config.listen)
     : new StoreRecord(store);
   const authenticator = await createAuthenticator(options, terminal);
   const checkDurability = (acknowledgement: Acknowledgement) =>

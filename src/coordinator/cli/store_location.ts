@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError } from "../../os/files.ts";
@@ -66,16 +67,16 @@ export class StoreRecord {
 
   /**
    * @param option The value of `--store`, if it was given.
-   * @param port The port on which the coordinator listens, or 0 for any.
    */
   static forFile(
     path: string,
     option: string | undefined,
     config: string | undefined,
-    port: number,
+    listen: Address,
   ): StoreRecord {
-    const coordinator = config === undefined ? port : resolve(config);
-    if (coordinator === 0 || isAbsolute(option ?? "")) return new StoreRecord(resolve(path));
+    const coordinator = config === undefined ? formatAddress(listen) : resolve(config);
+    const isAnonymous = config === undefined && listen.port === 0;
+    if (isAnonymous || isAbsolute(option ?? "")) return new StoreRecord(resolve(path));
     const isPerFolder = config === undefined || option !== undefined;
     return new StoreRecord(resolve(path), [coordinator, option ?? DEFAULT_STORE], isPerFolder);
   }
