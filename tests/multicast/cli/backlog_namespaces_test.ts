@@ -148,7 +148,8 @@ function checkDeliveries(member: RunningProcess, sentCounts: readonly number[]):
 async function runMembers(faults: readonly Fault[], { isDurable = false } = {}): Promise<void> {
   await using machines = await Machines.create(faults.length);
   await using programs = new Programs();
-  const hasFallenBack = await breakTcp(machines.all, faults);
+  // A durable member joins by catching up over TCP, so its faults begin after its first view.
+  let hasFallenBack = isDurable ? null : await breakTcp(machines.all, faults);
   const file = `${programs.folder}/machines.txt`;
   const lines = machines.all.map(({ address }, i) => `${NAMES[i]} ${address}:${PORT}\n`);
   Deno.writeTextFileSync(file, lines.join(""));
@@ -158,6 +159,7 @@ async function runMembers(faults: readonly Fault[], { isDurable = false } = {}):
     return programs.runProcess([...words, "--bootstrap", "always"], machine);
   });
   await Promise.all(members.map((member) => untilView(member, NAMES.slice(0, members.length))));
+  hasFallenBack ??= await breakTcp(machines.all, faults);
   const countViews = () => members.map((member) => member.events("view").length);
   const viewCounts = countViews();
 
