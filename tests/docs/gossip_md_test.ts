@@ -46,6 +46,7 @@ Deno.test("docs/reference/json.md: the measures of gossip are those of the progr
       messagesSent: 0,
       peers: [],
       unansweredContacts: [],
+      abandonedCount: 0,
     },
     ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
     refused: {},

@@ -41,7 +41,7 @@ export class MockMember implements AsyncDisposable {
     folder: ProgramFolder,
     variant: string,
     listening: object,
-    isDurable: boolean,
+    isDurable = true,
   ): Promise<MockMember> {
     const server = createServer({ allowHalfOpen: true }).listen(0, "127.0.0.1");
     await once(server, "listening");
