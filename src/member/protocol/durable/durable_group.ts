@@ -69,6 +69,7 @@ import { type ReplicaVerdict, ReplicaVerdicts } from "./replica_verdicts.ts";
 import {
   type DurableView,
   learnersOf,
+  participantsOf,
   positionAt,
   type Roster,
   type RosterChange,
@@ -875,7 +876,9 @@ export class DurableGroup {
       this.#membership.announceLeave();
       this.#pollAt = now + POLL_INTERVAL_MS;
     }
-    const mayLackCommits = this.#reporter.hasReportedView && !log.isCopying;
+    // A commit that an absent member knows of would count as proof that the group has lost it.
+    const mayLackCommits = this.#reporter.hasReportedView && !log.isCopying &&
+      includes(participantsOf(log.state.view!), this.self);
     if (mayLackCommits && this.#peerCommit.view === log.viewNumber) {
       log.commit(Math.min(this.#peerCommit.index, log.lastIndex));
     }

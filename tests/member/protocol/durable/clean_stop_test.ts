@@ -67,6 +67,24 @@ Deno.test("a member that stops before the next view commits its last entry doesn
   assert.deepEqual(listReapplied(scene, "abc"), []);
 });
 
+Deno.test("a member that stops while it catches up isn't taken for proof of lost commits", () => {
+  const scene = started();
+  const process = scene.process("c");
+  const [b, c] = [..."bc"].map((name) => scene.server(name).machine);
+  scene.network.block((from, to) => from === c || to === c, 3000);
+  scene.network.block((from, to) => from === b && to === c, 9000); // So c isn't admitted again.
+  scene.run(2500);
+  scene.send("a", 3);
+  assert.equal(scene.viewAt("a"), "ab");
+  process.program.send(); // The leave waits for this message, and copies the log meanwhile.
+  stop(scene, "c");
+  assert.equal(process.store.lastIndex, 3);
+  stop(scene, "b");
+  scene.start("b");
+  scene.start("c");
+  assert.equal(scene.viewAt("c"), "abc");
+});
+
 Deno.test("a stop waits for an earlier request, and then asks again", () => {
   const scene = started();
   scene.send("a");
