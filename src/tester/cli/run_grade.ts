@@ -1,30 +1,21 @@
 /**
  * Runs `mpcomm test --grade`: tests all programs in a roster, and prints a table of the verdicts.
  * With `--report` or `--out`, it also writes an index page and a CSV file.
- *
- * Each test runs in a separate `mpcomm test` process, so a program that floods its network doesn't
- * delay the others.
  */
 
-import { readdir, rm } from "node:fs/promises";
-import { basename, join, resolve } from "node:path";
-import { truncate } from "../../base/json_text.ts";
+import { rm } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { plural } from "../../base/plural.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { LAB_VARIABLE } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable } from "../../cli/topology_file.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
-import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
-import { describeFileError, makeTemporaryFolder } from "../../os/files.ts";
-import { spawnSelf } from "../../os/self_command.ts";
+import { makeTemporaryFolder } from "../../os/files.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
-import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../text/table.ts";
-import type { Verdict } from "../checkers/check_run.ts";
 import { findErrorLine } from "../protocol/crash_output.ts";
 import {
   type ClassResults,
@@ -32,33 +23,17 @@ import {
   describeUnchecked,
   type TestResult,
 } from "../report/class_results.ts";
-import { findInParallel } from "./checked_run.ts";
 import type { ClassFiles } from "./class_files.ts";
+import { type Grade, gradeSubmission } from "./grade_submission.ts";
+import { openGradingQueue } from "./grading_queue.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
-import {
-  formatFlags,
-  hasScenario,
-  optionName,
-  testArgs,
-  type TestFlags,
-  type TestOptions,
-} from "./test_options.ts";
-import {
-  describeViolation,
-  type NamedCheck,
-  printWarning,
-  styleVerdict,
-  withFullStop,
-} from "./test_output.ts";
-import { STUDENT_VARIABLE } from "./test_report.ts";
+import { formatFlags, optionName, type TestFlags, type TestOptions } from "./test_options.ts";
+import { describeViolation, printWarning, styleVerdict, withFullStop } from "./test_output.ts";
 import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
 
 /** The default time limit for one program with one workload. */
 const DEFAULT_MAX_TIME_MS = 600_000;
-
-/** A longer name is truncated in the title of a report. */
-const MAX_TITLE_NAME_LENGTH = 200;
 
 /** The properties that a program which fails or hangs doesn't meet. Its stderr may say why. */
 const STDERR_PROPERTIES: ReadonlySet<string | null> = new Set([
@@ -66,27 +41,6 @@ const STDERR_PROPERTIES: ReadonlySet<string | null> = new Set([
   "termination",
   "deliveries",
 ]);
-
-/** The result of a submission: the relevant fields of its `verdict` event. */
-interface Grade {
-  readonly verdict: Verdict;
-  readonly property: string | null;
-  readonly sentence: string | null;
-  readonly advice: string | null;
-  /** Lines of the program's stderr that may explain the failure. */
-  readonly stderr: readonly string[];
-  readonly runs: number;
-  readonly seed: number | null;
-  readonly command: string | null;
-  readonly report: string | null;
-  /** The folder with its histories and logs; null if there is none, or if it is incomplete. */
-  readonly out: string | null;
-  readonly warnings: readonly string[];
-  /** Only a test with a scenario has them. */
-  readonly checks?: readonly NamedCheck[] | undefined;
-  /** Only a test of socket programs has them. */
-  readonly unchecked?: readonly string[] | undefined;
-}
 
 const CHECK_VERDICTS = { holds: "right", violated: "wrong", inconclusive: "inconclusive" } as const;
 
@@ -106,7 +60,7 @@ export async function runGrade(
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
   }
-  const jobs = await prepareMachine(submissions, options, terminal);
+  const queue = await openGradingQueue(submissions, options, terminal);
   // Every test needs a temporary folder. Without one, fail before the old results are removed.
   await Deno.remove(makeTemporaryFolder());
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
@@ -118,26 +72,25 @@ export async function runGrade(
   await classFiles?.clear();
   using signals = catchSignals({ terminal });
   terminal.print(
-    `Grading ${plural(submissions.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
+    `Grading ${plural(submissions.length, "test")}, ${queue.pace}, all from seed ${seed}.`,
   );
   const grades = new Map<Submission, Grade>();
   const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
-  await findInParallel(submissions, jobs, signals.stop, async (submission, stop) => {
-    const grade = await gradeSubmission(
+  const runTest = (submission: Submission, stop: AbortSignal): Promise<Grade> =>
+    gradeSubmission(
       submission,
       reportPaths.get(submission) ?? null,
       outPaths.get(submission) ?? null,
       stop,
     );
-    if (stop.aborted) return null;
+  await queue.run(runTest, (submission, grade) => {
     const { name, column, folder, test: { workload } } = submission;
     grades.set(submission, grade);
     for (const text of grade.warnings) terminal.warn(escapeControls(`${name}, ${column}: ${text}`));
     terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
     showProgress();
-    return null;
-  });
+  }, signals.stop);
   const results = collectResults(submissions, grades);
   terminal.result(formatResults(results, terminal));
   // If no test could even start, the machine is at fault: write nothing, and keep the old reports.
@@ -170,18 +123,6 @@ export async function runGrade(
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
-}
-
-/** Checks that this machine can run the tests, and returns how many it runs in parallel. */
-async function prepareMachine(
-  submissions: readonly Submission[],
-  options: TestOptions,
-  terminal: Terminal,
-): Promise<number> {
-  const socketTests = submissions.filter(({ test }) => test.workload === "sockets");
-  if (socketTests.length === 0) return options.jobs ?? navigator.hardwareConcurrency;
-  const { prepareGrading } = await import("./sockets/socket_driver.ts");
-  return await prepareGrading(socketTests, options, terminal);
 }
 
 /** Returns the writer of the index page and the CSV file, or null if they have no folder. */
@@ -270,105 +211,6 @@ function assignPaths(
       return [submission, join(folder, `${stem}${count === 1 ? "" : `-${count}`}${extension}`)];
     }),
   );
-}
-
-async function gradeSubmission(
-  { name, test, folder }: Submission,
-  reportPath: string | null,
-  outPath: string | null,
-  stop: AbortSignal,
-): Promise<Grade> {
-  const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
-    {
-      verdict,
-      property: null,
-      sentence,
-      advice: null,
-      stderr: [],
-      runs: 0,
-      seed: null,
-      command: null,
-      report: null,
-      out: null,
-      warnings: [],
-    }
-  );
-  if (test.command.length === 0 && !hasScenario(test)) {
-    return gradeWithoutRun("wrong", "there is no command");
-  }
-  try {
-    await Deno.stat(`${folder}/.`);
-  } catch (error) {
-    return gradeWithoutRun(
-      isTransient(error) ? "inconclusive" : "wrong",
-      `${folder}: ${describeFileError(error)}`,
-    );
-  }
-  // Look first, since the program may write files. Hidden ones, such as .git, are no solution.
-  const isEmpty = (await readdir(folder).catch(() => null))?.every((file) => file.startsWith("."));
-  const note = isEmpty ? "the folder is empty: " : "";
-  // The test runs in another folder, so a topology file needs an absolute path.
-  const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
-  const args = testArgs(
-    { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
-    "--jobs",
-    "1",
-    "--no-shrink",
-    "--json",
-    "--quiet",
-    "--no-color",
-    ...reportPath === null ? [] : ["--report", resolve(reportPath)],
-    ...outPath === null ? [] : ["--out", resolve(outPath)],
-  );
-  const child = spawnSelf(args, {
-    cwd: folder,
-    signal: stop,
-    ownEnv: {
-      // Like a process started by `mpcomm lab`, the child exits whenever this process exits.
-      [LAB_VARIABLE]: "1",
-      [STUDENT_VARIABLE]: truncate(escapeControls(name), MAX_TITLE_NAME_LENGTH).toWellFormed(),
-    },
-    stdin: "piped",
-    stdout: "piped",
-    stderr: "piped",
-  });
-  const { code, stdout, stderr } = await child.output();
-  await child.stdin.close().catch(() => {});
-  const decoder = new TextDecoder();
-  const lines = decoder.decode(stdout).split("\n");
-  const eventLines = (event: string) =>
-    lines.filter((line) => line.startsWith(`{"event":"${event}"`) && line.endsWith("}"));
-  const [verdictLine] = eventLines("verdict");
-  if (verdictLine === undefined || stop.aborted) {
-    const reason = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(
-      /^mpcomm test(?: sockets)?: /,
-      "",
-    );
-    // The options were already checked, so only the program itself can be missing.
-    const isProgramMissing = /^(?:Command not found|Can't run)/.test(reason);
-    return gradeWithoutRun(
-      isProgramMissing ? "wrong" : "inconclusive",
-      note + (reason || `its test exited with code ${code}`),
-    );
-  }
-  const event = JSON.parse(verdictLine);
-  const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } =
-    event;
-  return {
-    verdict,
-    property,
-    sentence: sentence && note + sentence,
-    advice,
-    stderr: event.stderr ?? witness?.stderr ?? [],
-    runs,
-    seed,
-    command: repeatCommand,
-    report: eventLines("report").length > 0 ? reportPath : null,
-    out: eventLines("out").length > 0 ? outPath : null,
-    warnings: eventLines("warning").map((line) => JSON.parse(line).text),
-    checks: event.checks,
-    unchecked: JSON.parse(eventLines("trial")[0] ?? "{}").unchecked,
-  };
 }
 
 function collectResults(
