@@ -13,7 +13,21 @@ import { effort, IS_NIGHTLY, isSampled } from "../../../effort.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { PYTHON } from "../python.ts";
-import { VARIANTS } from "./variants.ts";
+import { CHAT } from "./variants/chat.ts";
+import { GOSSIP } from "./variants/gossip.ts";
+import { MULTICAST } from "./variants/multicast.ts";
+import { PERSISTENT } from "./variants/persistent.ts";
+import { RANDOM_GOSSIP } from "./variants/random_gossip.ts";
+import { TOKENRING } from "./variants/tokenring.ts";
+
+const ASSIGNMENTS = {
+  "tokenring": TOKENRING,
+  "gossip": GOSSIP,
+  "random-gossip": RANDOM_GOSSIP,
+  "chat": CHAT,
+  "persistent": PERSISTENT,
+  "multicast": MULTICAST,
+};
 
 const SOLUTIONS = fileURLToPath(new URL("solutions", import.meta.url));
 
@@ -29,39 +43,6 @@ const test = concurrentTests(
   ),
 );
 
-/** The arguments of each role's solution. */
-const ROLES = {
-  multicast: { manager: "manager", peer: "peer", server: "server" },
-  chat: { peer: "{index} {machines}" },
-  persistent: { coordinator: "coordinator {config}", participant: "participant {config}" },
-  tokenring: { peer: "{port} {next} {nextPort}" },
-  gossip: { peer: "{name} {machines}" },
-  "random-gossip": { peer: "{name} {machines}" },
-};
-
-/** The columns of grades.csv. Spreadsheets rely on their names and their order. */
-const CHECKS = {
-  multicast: ["integrity", "agreement", "total order", "delivery count"],
-  chat: ["delivery everywhere", "one order", "no duplicates"],
-  persistent: [
-    "online delivery",
-    "nothing missed within td",
-    "nothing older than td",
-    "no duplicates",
-    "log order",
-    "nothing while deregistered",
-    "port released",
-    "simultaneous messages",
-  ],
-  tokenring: [
-    "circulation after start",
-    "no token elsewhere during lock",
-    "circulation after unlock",
-  ],
-  gossip: ["reaches the other end", "spreads up to a stopped node", "doesn't pass a stopped node"],
-  "random-gossip": ["reaches the other end", "only along links"],
-};
-
 function programOf(assignment) {
   return `${assignment.replace("random-", "")}.py`;
 }
@@ -73,7 +54,7 @@ function timeoutOf(assignment, traits) {
 }
 
 function solutionRoles(assignment, traits = "") {
-  return Object.entries(ROLES[assignment]).flatMap(([role, args]) => [
+  return Object.entries(ASSIGNMENTS[assignment].roles).flatMap(([role, args]) => [
     "--role",
     `${role}=${PYTHON.join(" ")} ${programOf(assignment)} ${args} ${traits}`,
   ]);
@@ -87,7 +68,7 @@ async function grade(args: string[], cwd = SOLUTIONS) {
 }
 
 async function gradeVariant(assignment, traits) {
-  const { fails, unchecked, inconclusive, shows } = VARIANTS[assignment][traits];
+  const { fails, unchecked, inconclusive, shows } = ASSIGNMENTS[assignment].variants[traits];
   const timeout = timeoutOf(assignment, traits);
   const { code, verdict, events, stderr } = await grade(
     ["--assignment", assignment, ...timeout, ...solutionRoles(assignment, traits)],
@@ -101,7 +82,7 @@ async function gradeVariant(assignment, traits) {
   if (inconclusive) return assert.match(`${verdict.sentence} ${verdict.advice}`, inconclusive);
   if (shows) assert.match(`${verdict.sentence} ${verdict.stderr}`, shows);
   const checks = verdict.checks.filter(({ outcome }) => outcome === (fails ? "violated" : "holds"));
-  assert.deepEqual(checks.map(({ name }) => name), fails ?? CHECKS[assignment], stderr);
+  assert.deepEqual(checks.map(({ name }) => name), fails ?? ASSIGNMENTS[assignment].checks, stderr);
 }
 
 async function runInBatches(count, run) {
@@ -110,9 +91,9 @@ async function runInBatches(count, run) {
   }
 }
 
-for (const assignment of Object.keys(VARIANTS)) {
-  for (const traits of Object.keys(VARIANTS[assignment])) {
-    const { fails, isInCi = false } = VARIANTS[assignment][traits];
+for (const assignment of Object.keys(ASSIGNMENTS)) {
+  for (const traits of Object.keys(ASSIGNMENTS[assignment].variants)) {
+    const { fails, isInCi = false } = ASSIGNMENTS[assignment].variants[traits];
     if (!isSampled(isInCi)) continue;
     test(`${assignment}: ${traits || "the plain solution"}`, async () => {
       const errors: Error[] = [];
@@ -131,13 +112,13 @@ for (const assignment of Object.keys(VARIANTS)) {
 }
 
 test("each trait exists, and some variant in CI fails each check", async () => {
-  for (const [assignment, variants] of Object.entries(VARIANTS)) {
+  for (const [assignment, { variants }] of Object.entries(ASSIGNMENTS)) {
     const source = await Deno.readTextFile(`${SOLUTIONS}/${programOf(assignment)}`);
     const traits = Object.keys(variants).join(" ").match(/\S+/g)!;
     assert.deepEqual(traits.filter((trait) => !source.includes(`"${trait}"`)), []);
     const failed = Object.values(variants)
       .flatMap(({ fails = [], isInCi }) => isInCi ? fails : []);
-    assert.deepEqual(new Set(failed), new Set(CHECKS[assignment]));
+    assert.deepEqual(new Set(failed), new Set(ASSIGNMENTS[assignment].checks));
   }
 });
 
