@@ -14,7 +14,8 @@ import { spawnSelf } from "../../os/self_command.ts";
 import { isTransient } from "../../os/transient_error.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import type { Submission } from "./roster.ts";
-import { hasScenario, testArgs } from "./test_options.ts";
+import type { SubmissionFiles } from "./submission_files.ts";
+import { hasScenario, testArgs, type TestOptions } from "./test_options.ts";
 import type { NamedCheck } from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
 
@@ -42,8 +43,22 @@ export interface Grade {
   readonly unchecked?: readonly string[] | undefined;
 }
 
-export async function gradeSubmission(
+export type Grader = (
+  submission: Submission,
+  files: SubmissionFiles,
+  reportPath: string | null,
+  outPath: string | null,
+  stop: AbortSignal,
+) => Promise<Grade>;
+
+/** Call it before any earlier result is replaced. */
+export function openGrader(_options: TestOptions): Promise<Grader> {
+  return Promise.resolve(gradeSubmission);
+}
+
+async function gradeSubmission(
   { name, test, folder }: Submission,
+  _files: SubmissionFiles,
   reportPath: string | null,
   outPath: string | null,
   stop: AbortSignal,

@@ -24,10 +24,11 @@ import {
   type TestResult,
 } from "../report/class_results.ts";
 import type { ClassFiles } from "./class_files.ts";
-import { type Grade, gradeSubmission } from "./grade_submission.ts";
+import { type Grade, openGrader } from "./grade_submission.ts";
 import { openGradingQueue } from "./grading_queue.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
+import { findSubmissionFiles } from "./submission_files.ts";
 import { formatFlags, optionName, type TestFlags, type TestOptions } from "./test_options.ts";
 import { describeViolation, printWarning, styleVerdict, withFullStop } from "./test_output.ts";
 import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
@@ -55,11 +56,13 @@ export async function runGrade(
   const commonFlags = { ...options, seed, maxTimeMs };
   const submissions = await loadRoster(file, options.workload, commonFlags, warn)
     .catch((error) => Promise.reject(inputError(error)));
+  const files = findSubmissionFiles(file, submissions, options);
   warnAboutUnusedFlags(commonFlags, submissions, terminal);
   for (const topology of new Set(submissions.map(({ test }) => test.topology))) {
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
   }
+  const gradeSubmission = await openGrader(options);
   const queue = await openGradingQueue(submissions, options, terminal);
   // Every test needs a temporary folder. Without one, fail before the old results are removed.
   await Deno.remove(makeTemporaryFolder());
@@ -80,6 +83,7 @@ export async function runGrade(
   const runTest = (submission: Submission, stop: AbortSignal): Promise<Grade> =>
     gradeSubmission(
       submission,
+      files.get(submission)!,
       reportPaths.get(submission) ?? null,
       outPaths.get(submission) ?? null,
       stop,
