@@ -8,6 +8,7 @@ const SYMBOLS = {
   sigrelse: { parameters: ["i32"], result: "i32" },
   getsid: { parameters: ["i32"], result: "i32" },
   getpgid: { parameters: ["i32"], result: "i32" },
+  getpagesize: { parameters: [], result: "i32" },
   setpgid: { parameters: ["i32", "i32"], result: "i32" },
   tcgetpgrp: { parameters: ["i32"], result: "i32" },
   tcsetpgrp: { parameters: ["i32", "i32"], result: "i32" },

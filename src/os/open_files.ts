@@ -18,8 +18,10 @@ export function isPortBound(pid: number, port: number): boolean {
 
 /** Whether a process itself has a UDP socket or a TCP listener on some port. */
 export function hasBoundPort(pid: number): boolean {
-  const files = new Set(listOpenFiles(pid));
-  return listBoundSockets(pid).some(({ inode }) => files.has(`socket:[${inode}]`));
+  const sockets = new Set(listOpenFiles(pid).filter((file) => file.startsWith("socket:")));
+  // Reading the TCP tables takes the kernel some 10 ms, however empty they are.
+  return sockets.size > 0 &&
+    listBoundSockets(pid).some(({ inode }) => sockets.has(`socket:[${inode}]`));
 }
 
 function listBoundSockets(pid: number): { port: number; inode: string }[] {

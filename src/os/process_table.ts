@@ -5,6 +5,7 @@
  */
 
 import { libc } from "./libc.ts";
+import { tryToRead } from "./open_files.ts";
 import { programOutput } from "./subprocess.ts";
 
 export interface ProcessRow {
@@ -23,13 +24,7 @@ export interface ProcessRow {
 /** By PID. */
 export type ProcessTable = ReadonlyMap<number, ProcessRow>;
 
-const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=";
-
-/**
- * A shell command that lists all processes. Processes may exit while it runs, which isn't an error.
- */
-export const LIST_PROCESSES_SCRIPT =
-  `if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; else ps ${PS_ARGS}; fi`;
+export const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=";
 
 /** The maximum number of /proc files to open concurrently. */
 const MAX_CONCURRENT_READS = 32;
@@ -83,6 +78,20 @@ export async function listAncestry(): Promise<ProcessRow[]> {
     pid = row.parent;
   }
   return rows;
+}
+
+/**
+ * Lists the processes in /proc, except for those of `known` that are still in the same group. This
+ * saves a caller that polls from reading about the whole machine each time. It also removes the
+ * processes that are gone from `known`. Returns null without a usable /proc.
+ */
+export function listOtherProcesses(known: Map<number, ProcessRow>): ProcessTable | null {
+  const pids = listPids();
+  if (pids === null) return null;
+  for (const [pid, { group }] of known) if (libc("getpgid")(pid) !== group) known.delete(pid);
+  const lines = pids.filter((pid) => !known.has(pid))
+    .map((pid) => tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/stat`)));
+  return parseProcesses(lines.join(""), libc("getpagesize")());
 }
 
 /** Returns the PIDs in /proc, or null if /proc is missing or belongs to another PID namespace. */

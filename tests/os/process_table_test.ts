@@ -4,6 +4,7 @@ import {
   descendantGroups,
   isInBackground,
   listGroup,
+  listOtherProcesses,
   listProcesses,
   parseProcesses,
   type ProcessTable,
@@ -30,6 +31,16 @@ testWith("POSIX signals")(
     await child.stdin.close();
   },
 );
+
+testWith("Linux")("a known process is left out of the list, unless its PID was reused", () => {
+  const own = listOtherProcesses(new Map())!.get(Deno.pid)!;
+  assert.ok(own.residentBytes > 2 ** 20);
+  const known = new Map([[Deno.pid, own]]);
+  assert.ok(!listOtherProcesses(known)!.has(Deno.pid));
+  known.set(Deno.pid, { ...own, group: own.group + 1 });
+  assert.ok(listOtherProcesses(known)!.has(Deno.pid));
+  assert.equal(known.size, 0);
+});
 
 Deno.test("names with brackets, spaces and line breaks don't confuse the reader of /proc", () => {
   const table = parseProcesses(

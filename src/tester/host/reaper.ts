@@ -6,8 +6,8 @@
  * stdin closes for any reason. On Linux, the reaper also finds daemons that have left their parent
  * and process group: their environment still contains their node's tag.
  *
- * The reaper also lists the machine's processes, because spawning a process from mpcomm for that
- * purpose would block the emulated network for milliseconds.
+ * Without /proc, the reaper also runs `ps` to list the machine's processes, because spawning it from
+ * mpcomm would block the emulated network for milliseconds.
  *
  * The list gives each node's memory use. `ulimit -v` can't limit that, since Java, Go and Node.js
  * reserve far more than they use, and students' accounts can seldom create control groups.
@@ -19,9 +19,11 @@ import type { Readable, Writable } from "node:stream";
 import { makeTemporaryFolder } from "../../os/files.ts";
 import { DEFAULT_PATH } from "../../os/find_command.ts";
 import {
-  LIST_PROCESSES_SCRIPT,
+  listOtherProcesses,
   parseProcesses,
+  type ProcessRow,
   type ProcessTable,
+  PS_ARGS,
 } from "../../os/process_table.ts";
 import { startNodeChild } from "../../os/subprocess.ts";
 
@@ -31,7 +33,6 @@ export const TAG_VARIABLE = "MPCOMM_NODE";
 const SCRIPT = `
 trap '' HUP INT PIPE TERM USR1
 PATH=${DEFAULT_PATH}:$PATH
-page=$(getconf PAGESIZE) || page=4096
 sweep() {
   for _ in 1 2 3 4 5; do
     left=$(grep -lsF "${TAG_VARIABLE}=$1" /proc/[0-9]*/environ | cut -d/ -f3)
@@ -43,7 +44,7 @@ while read -r order words; do
   case $order in
     groups) groups=$words ;;
     sweep) sweep "$words" ;;
-    list) ${LIST_PROCESSES_SCRIPT}; printf '\\0%s\\0' "$page" ;;
+    list) ps ${PS_ARGS}; printf '\\0' ;;
   esac
 done
 for group in $groups; do kill -s KILL -- "-$group"; done
@@ -69,13 +70,18 @@ export class Reaper implements AsyncDisposable {
   readonly #exited: Promise<unknown>;
   /** Keyed by the process group of each live node. */
   readonly #trees = new Map<number, ProcessTree>();
+  /** The processes that belong to no tree, and so never will. */
+  readonly #strangers = new Map<number, ProcessRow>();
+  readonly #onUpdate: () => void;
   readonly #id = crypto.randomUUID();
   #nextTag = 0;
+  #groupsLine = "";
   #listOutput = "";
   #isListing = false;
 
   /** @param onUpdate Called after the process trees have been updated. */
   constructor(onUpdate: () => void) {
+    this.#onUpdate = onUpdate;
     this.folder = makeTemporaryFolder("mpcomm-nodes-");
     const args = ["-c", SCRIPT, "mpcomm-reaper", this.folder, this.#id];
     this.#shell = startNodeChild(() =>
@@ -84,12 +90,11 @@ export class Reaper implements AsyncDisposable {
     this.#exited = once(this.#shell, "close");
     this.#shell.stdin.on("error", () => {}); // The reaper was killed. mpcomm also kills the nodes itself.
     this.#shell.stdout.setEncoding("latin1").on("data", (text: string) => {
-      const [list, pageBytes, rest] = (this.#listOutput += text).split("\0");
+      const [list, rest] = (this.#listOutput += text).split("\0");
       if (rest === undefined) return;
       this.#listOutput = "";
       this.#isListing = false;
-      this.#updateTrees(parseProcesses(list!, Number(pageBytes)));
-      onUpdate();
+      this.#updateTrees(parseProcesses(list!));
     });
   }
 
@@ -116,8 +121,10 @@ export class Reaper implements AsyncDisposable {
     this.#shell.stdin.write(`sweep ${tag}\n`);
   }
 
-  /** Asynchronously updates the process trees. */
+  /** Updates the process trees, at once or when `ps` has answered. */
   requestUpdate(): void {
+    const table = listOtherProcesses(this.#strangers);
+    if (table !== null) return this.#updateTrees(table);
     if (!this.#isListing) this.#shell.stdin.write("list\n");
     this.#isListing = true;
   }
@@ -148,12 +155,16 @@ export class Reaper implements AsyncDisposable {
         tree = treesByGroup.get(ancestor.group);
         ancestor = table.get(ancestor.parent)!;
       }
-      if (tree === undefined) continue;
+      if (tree === undefined) {
+        this.#strangers.set(row.pid, row);
+        continue;
+      }
       tree.groups.add(row.group);
       tree.pids.push(row.pid);
       tree.residentBytes += row.residentBytes;
     }
     this.#sendGroups();
+    this.#onUpdate();
   }
 
   #sendGroups(): void {
@@ -161,6 +172,7 @@ export class Reaper implements AsyncDisposable {
     // Skip 0 and 1: for `kill`, they would mean the reaper's own group and all processes,
     // respectively.
     const line = `groups ${groups.filter((group) => group > 1).join(" ")}\n`;
-    if (this.#shell.stdin.writable) this.#shell.stdin.write(line);
+    if (line !== this.#groupsLine && this.#shell.stdin.writable) this.#shell.stdin.write(line);
+    this.#groupsLine = line;
   }
 }
