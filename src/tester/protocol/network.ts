@@ -134,7 +134,7 @@ export class Network<Content = Message> {
   }
 
   /** Sends a packet. A packet without delay arrives at the next `tick`. */
-  send(packet: Packet<Content>): void {
+  send(packet: Packet<Content>, extraDelayMs: Millis = 0): void {
     const { from, to, message, sentAt: now } = packet;
     this.#countMessage(message);
     // Draw the delays first, so that a partition doesn't change the random draws for later
@@ -142,10 +142,10 @@ export class Network<Content = Message> {
     const delays = this.#drawDelays(from, to);
     if (this.#isBlockedByPartition(packet)) return this.#drop(packet, "cut", now);
     if (delays.length === 0) return this.#drop(packet, "lost", now);
-    this.#enqueue(packet, now + Math.min(...delays));
+    this.#enqueue(packet, now + extraDelayMs + Math.min(...delays));
     if (delays.length === 1) return;
     this.traffic.duplicated++;
-    this.#enqueue({ ...packet, isDuplicate: true }, now + Math.max(...delays));
+    this.#enqueue({ ...packet, isDuplicate: true }, now + extraDelayMs + Math.max(...delays));
   }
 
   /** Delivers the packets that are due. */

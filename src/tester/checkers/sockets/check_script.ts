@@ -6,10 +6,11 @@
  * need it are inconclusive.
  */
 
+import type { Millis } from "../../../base/process.ts";
 import { CHECK_PREFIX } from "../../../base/property_title.ts";
 import { displayEntry, quoteEntry } from "../../../history/entry_text.ts";
 import type { Finding } from "../../history/run_history.ts";
-import type { CheckOutcome, CheckStep, Mismatch } from "../../history/sockets/socket_history.ts";
+import type { CheckOutcome, CheckStep, Mismatch, ProgramText } from "../../history/sockets/socket_history.ts";
 import { createFinding, inconclusiveFinding } from "../finding.ts";
 import type { LoggedRun } from "./host_logs.ts";
 import { explainCauses, joinHints } from "./socket_advice.ts";
@@ -21,6 +22,7 @@ const TIMEOUT_ADVICE = "If the program is just slow, increase --timeout";
 const PATTERN_ADVICE = "If some lines are debug output, select the others with --pattern";
 const GROWTH_ADVICE = "In a ring, this means a second token, or a locked peer that passed the " +
   "token on. Does each peer begin with a token, or make one at unlock or after a timeout?";
+const RESENT_ADVICE = "Does a peer stop spreading a word that it, or its neighbor, already knew?";
 const PORT_ADVICE = "Does the program close its listening socket? In Python and C, a thread that " +
   "is blocked in accept keeps the port open, unless shutdown comes before close";
 
@@ -60,23 +62,39 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
   if (exit && earlier.some((each) => each.step > lostLine.step && each.mismatches.length > 0)) {
     return cantCheck(exit);
   }
+  const texts = mismatch.kind === "sameOrder" ? [mismatch, mismatch.other!] : [mismatch];
   const finding = createFinding(property, {
     sentence: describeMismatch(run, step, mismatch) + (exit ? `, and ${exit}` : ""),
     advice: exit ? null : joinHints([explainCauses(run), chooseHint(run, mismatch)]),
     requests: [],
-    nodes: [programs[mismatch.program]!.host],
-    at: outcome.at,
+    nodes: texts.map(({ program }) => programs[program]!.host),
+    at: findLoggedAt(run, texts, mismatch) ?? outcome.at,
   });
-  const logLines = mismatch.text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
   const details = [
     ...section("Typed", listSteps(run, outcome, mismatch), MAX_SHOWN_STEPS),
     `${property.description}.`,
   ];
-  if (step.closedPort === null) {
-    const heading = `${nameSubject(run, step, mismatch.program)} had`;
+  for (const { program, text } of ["open", "resent"].includes(mismatch.kind) ? [] : texts) {
+    const heading = `${nameSubject(run, step, program)} had`;
+    const logLines = text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
     details.push(...section(heading, narrowDown(logLines, mismatch), MAX_SHOWN_LINES));
   }
   return { ...finding, details };
+}
+
+/** Returns when the logs last printed one of the wrong words, if that is known. */
+function findLoggedAt(
+  { hosts, programs }: LoggedRun,
+  texts: readonly ProgramText[],
+  mismatch: Mismatch,
+): Millis | null {
+  if (mismatch.kind === "missing" || mismatch.kind === "resent") return null;
+  const times = texts.flatMap(({ program }) => {
+    const { log } = hosts[programs[program]!.host]!;
+    const lines = new TextDecoder().decode(log?.bytes).split("\n");
+    return log?.lineTimes?.[lines.findLastIndex((line) => mentions(line, mismatch))] ?? [];
+  });
+  return times.length > 0 ? Math.max(...times) : null;
 }
 
 function chooseHint(
@@ -84,6 +102,7 @@ function chooseHint(
   { kind, program }: Mismatch,
 ): string | null {
   if (kind === "open") return PORT_ADVICE;
+  if (kind === "resent") return RESENT_ADVICE;
   if (kind === "missing" || kind === "stalled") return TIMEOUT_ADVICE;
   if (kind === "grewToo") return GROWTH_ADVICE;
   const isPrinted = hosts[programs[program]!.host]!.log?.lineTimes;
@@ -104,6 +123,7 @@ function isKnown(
 }
 
 function nameSubject({ programs }: LoggedRun, step: CheckStep, program: number): string {
+  if (step.stopsSending !== null) return programs[program]!.label;
   const subject = step.closedPort === null ? step.source : `port ${step.closedPort}`;
   return `${programs[program]!.label}'s ${subject}`;
 }
@@ -113,7 +133,8 @@ function listWords(words: readonly string[]): string {
 }
 
 function describeExpectation(step: CheckStep): string {
-  const { has, once, inOrder, sameOrder, lacks, grows, closedPort } = step;
+  const { has, once, inOrder, sameOrder, lacks, grows, closedPort, stopsSending } = step;
+  if (stopsSending !== null) return `no more packets with ${quoteEntry(stopsSending)}`;
   if (closedPort !== null) return `nothing listening on port ${closedPort}`;
   if (grows === "once") return "no more output, since another log has grown";
   if (grows !== null) return grows ? "more output" : "no more output";
@@ -127,7 +148,7 @@ function describeExpectation(step: CheckStep): string {
 }
 
 function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): string {
-  const { kind, program, words, other = step.programs[0]! } = mismatch;
+  const { kind, program, words, other: { program: other } = mismatch } = mismatch;
   const order = words.map(quoteEntry).join(" before ");
   const predicates: Readonly<Record<Mismatch["kind"], string>> = {
     missing: `lacks ${listWords(words)}`,
@@ -139,6 +160,7 @@ function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): 
     growing: "kept growing",
     grewToo: `grew after ${nameSubject(run, step, other)} had, but only one of them may`,
     open: "stayed open",
+    resent: `kept sending ${listWords(words)}`,
   };
   return `${nameSubject(run, step, program)} ${predicates[kind]}`;
 }
@@ -156,6 +178,10 @@ function listSteps(run: LoggedRun, outcome: CheckOutcome, mismatch: Mismatch): s
     if (index <= start || index >= outcome.step) return [];
     if (step.kind === "wait") {
       return step.durationMs > 0 ? `(wait ${step.durationMs / 1000} s)` : [];
+    }
+    if (step.kind === "delay") {
+      const [from, to] = [step.from, step.to].map((ids) => ids.map((id) => programs[id]!.label));
+      return `(extra delay from ${from!.join(", ")} to ${to!.join(", ")}: ${step.delayMs / 1000} s)`;
     }
     if (step.kind === "stop") return step.programs.map((id) => `(stop ${programs[id]!.label})`);
     return (typedByStep.get(index) ?? []).map(({ program, text, wasRead }, i) =>

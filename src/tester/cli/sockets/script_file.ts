@@ -52,10 +52,23 @@ class StepParser {
     if (keys.has("check")) return this.#parseCheck(value);
     if (keys.has("type")) return this.#parseType(value);
     if (keys.has("wait")) return parseWait(value.object(["wait"]).wait);
-    if (!keys.has("stop")) throw value.error(`a step needs "type", "wait", "stop" or "check"`);
+    if (keys.has("delay")) return this.#parseDelay(value);
+    if (!keys.has("stop")) {
+      throw value.error(`a step needs "type", "wait", "delay", "stop" or "check"`);
+    }
     const programs = this.#parsePrograms(value.object(["stop"]).stop);
     for (const program of programs) this.#stopped.add(program);
     return { kind: "stop", programs };
+  }
+
+  #parseDelay(value: JsonValue): Step {
+    const { host, to, delay } = value.object(["host", "delay"], ["to"]);
+    return {
+      kind: "delay",
+      from: this.#parsePrograms(host),
+      to: to === undefined ? [...this.#copies.keys()] : this.#parsePrograms(to),
+      delayMs: parseWait(delay).durationMs,
+    };
   }
 
   #parseType(value: JsonValue): Step | Step[] {
@@ -86,7 +99,7 @@ class StepParser {
   }
 
   #parseCheck(value: JsonValue): CheckStep {
-    const fields = value.object(["check", "host"], ["of", "grows", "closedPort", ...WORD_KEYS]);
+    const fields = value.object(["check", "host"], ["of", "grows", "closedPort", "stopsSending", "mayLack", ...WORD_KEYS]);
     const check: Omit<CheckStep, "required"> = {
       kind: "check",
       name: parseCheckName(fields.check),
@@ -94,6 +107,8 @@ class StepParser {
       source: parseSource(fields.of),
       grows: fields.grows === undefined ? null : parseGrowth(fields.grows),
       closedPort: fields.closedPort?.integer(1, 65_535) ?? null,
+      stopsSending: fields.stopsSending === undefined ? null : this.#parseWord(fields.stopsSending),
+      mayLack: fields.mayLack?.boolean() ?? false,
       has: this.#parseWords(fields.has, 1),
       once: this.#parseWords(fields.once, 1),
       inOrder: this.#parseWords(fields.inOrder, 2),
@@ -108,12 +123,15 @@ class StepParser {
   }
 
   #describeProblem(check: CheckStep): string | null {
-    const { programs, source, grows, closedPort, sameOrder, lacks } = check;
+    const { programs, source, grows, closedPort, stopsSending, sameOrder, lacks } = check;
     const hasWords = WORD_KEYS.some((key) => check[key].length > 0);
-    if ([hasWords, grows !== null, closedPort !== null].filter(Boolean).length !== 1) {
-      return `a check needs either "grows", "closedPort", or words in ${WORD_KEYS.join(", ")}`;
+    const others = [grows, closedPort, stopsSending].filter((condition) => condition !== null);
+    if (others.length + Number(hasWords) !== 1) {
+      return `a check needs either "grows", "closedPort", "stopsSending", or words in ` +
+        WORD_KEYS.join(", ");
     }
-    if (closedPort !== null) return null;
+    if (check.mayLack && sameOrder.length === 0) return "mayLack needs sameOrder";
+    if (closedPort !== null || stopsSending !== null) return null;
     if (sameOrder.length > 0 && programs.length < 2) return "sameOrder needs two hosts or more";
     const contradiction = lacks.find((word) => check.required.includes(word));
     if (contradiction !== undefined) return `${quote(contradiction)} is required and forbidden`;
@@ -163,7 +181,7 @@ class StepParser {
   }
 }
 
-function parseWait(wait: JsonValue): Step {
+function parseWait(wait: JsonValue): Extract<Step, { kind: "wait" }> {
   if (wait.type !== "String") throw wait.expected('a duration such as "2s"');
   const text = wait.string();
   return { kind: "wait", durationMs: withErrorLocation(wait.location, () => parseDuration(text)) };

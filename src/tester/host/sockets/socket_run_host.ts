@@ -130,6 +130,8 @@ class SocketRunHost {
       spawn: (id) => this.#spawn(id),
       control: (id, action) => this.#processes[id]!.control(action),
       startClock: () => network.startClock(settings.plan.cuts).catch(this.#finished.reject),
+      request: (request) => network.request(request).catch(this.#finished.reject),
+      sightings: network.sightings,
       stdoutTail: (id) => this.#processes[id]!.stdoutTail,
       stderrTail: (id) => this.#processes[id]!.stderrTail,
       isPortOpen: (id, port) => this.#processes[id]!.isPortOpen(port),

@@ -11,6 +11,8 @@ import { spawnSelf } from "../../../os/self_command.ts";
 import type { Flight } from "../../protocol/run_record.ts";
 import { describeInvalidHosts } from "../../protocol/sockets/addresses.ts";
 import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
+import type { NetworkRequest } from "../../protocol/sockets/script.ts";
+import type { Sighting } from "../../protocol/sockets/word_watch.ts";
 import { findNetworkTools, type NetworkTools, setUpError } from "./network_support.ts";
 import {
   ControlReader,
@@ -65,6 +67,8 @@ export function signalOf(code: number | null): string | null {
 export class VirtualNetwork implements AsyncDisposable {
   /** Resolves if the switch fails. Its programs are killed, possibly before that. */
   readonly failed: Promise<Error>;
+  /** The packets that had a watched word. */
+  readonly sightings: Sighting[] = [];
   readonly #tools: NetworkTools;
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
@@ -127,6 +131,10 @@ export class VirtualNetwork implements AsyncDisposable {
     return this.#send({ kind: "startClock", cuts });
   }
 
+  request(request: NetworkRequest): Promise<void> {
+    return this.#send(request);
+  }
+
   /**
    * Kills all programs that are left, and returns the record.
    *
@@ -174,6 +182,8 @@ export class VirtualNetwork implements AsyncDisposable {
         if (reply.kind === "opened") {
           this.#opened = reply;
           this.#ready.resolve();
+        } else if (reply.kind === "sighting") {
+          this.sightings.push(reply.sighting);
         } else if (reply.kind === "flights") {
           this.#flights.push(...reply.flights);
         } else {

@@ -20,9 +20,12 @@ import {
   subnetBroadcast,
   type VirtualHost,
 } from "./addresses.ts";
+import { ExtraDelay } from "./extra_delay.ts";
 import { describePacket, type IpPacket } from "./ip_packet.ts";
 import { type FailedDestination, LATE_MS, type NetworkRecord } from "./network_record.ts";
 import { PayloadCounts } from "./payload_counts.ts";
+import type { NetworkRequest } from "./script.ts";
+import { type Sighting, WordWatch } from "./word_watch.ts";
 
 export interface SwitchSettings {
   readonly hosts: readonly VirtualHost[];
@@ -36,6 +39,7 @@ export interface SwitchOutbox {
   reject(host: number, packet: IpPacket): void;
   /** The flight's times are on the switch's own clock. */
   keep(flight: Flight): void;
+  report(sighting: Sighting): void;
 }
 
 export interface SwitchRecord extends
@@ -75,6 +79,9 @@ export class PacketSwitch {
   readonly #payloads: PayloadCounts;
   readonly #closedPorts = new Map<string, FailedDestination>();
   readonly #unknownAddresses = new Map<string, FailedDestination>();
+  /** By sender, then by receiver. */
+  readonly #extraDelays: readonly (readonly ExtraDelay[])[];
+  #watch: WordWatch | null = null;
   #flightCount = 0;
   #queueDrops = 0;
   #clockStartedAt: Millis = 0;
@@ -89,6 +96,7 @@ export class PacketSwitch {
     const addresses = hosts.map(({ address }) => parseIpv4(address)!);
     this.#routes = buildRoutes(addresses);
     this.#payloads = new PayloadCounts(addresses);
+    this.#extraDelays = hosts.map(() => hosts.map(() => new ExtraDelay()));
   }
 
   /** When `tick` must be called next. */
@@ -104,6 +112,16 @@ export class PacketSwitch {
       this.#schedule.push(now + cut.untilMs, () => this.#network.heal(cut, now + cut.untilMs));
     }
     this.#runSchedule(now);
+  }
+
+  handleRequest(request: NetworkRequest): void {
+    if (request.kind === "watch") {
+      this.#watch = new WordWatch(request.word);
+      return;
+    }
+    for (const from of request.from) {
+      for (const to of request.to) this.#extraDelays[from]![to]!.delayMs = request.delayMs;
+    }
   }
 
   /** Handles a packet from a host. Its delay counts from `sentAt`, which may be in the past. */
@@ -150,12 +168,15 @@ export class PacketSwitch {
   #send(from: number, to: number, message: IpPacket, sentAt: Millis): void {
     this.#payloads.countSent(from, to, message);
     this.#countRefusal(to, message);
+    const sighting = this.#watch?.inspect(from, to, message);
+    if (sighting) this.#outbox.report(sighting);
     if (this.#network.isFlooded) {
       this.#queueDrops++;
       return;
     }
     const sentRank = this.#nextRank++;
-    this.#network.send({ from, to, message, sentAt, sentRank, isDuplicate: false });
+    const extraMs = this.#extraDelays[from]![to]!.next(sentAt);
+    this.#network.send({ from, to, message, sentAt, sentRank, isDuplicate: false }, extraMs);
   }
 
   #countRefusal(client: number, { closedPort, source }: IpPacket): void {

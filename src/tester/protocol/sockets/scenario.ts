@@ -1,6 +1,6 @@
 /** A scenario says which socket programs run on which hosts, and in which order they start. */
 
-import type { VirtualHost } from "./addresses.ts";
+import { machineOf, type VirtualHost } from "./addresses.ts";
 import type { Step } from "./script.ts";
 
 /** Where a program records its deliveries. A path may have `*` in its last part. */
@@ -79,6 +79,8 @@ export interface Instance extends ProgramSpec {
   /** Positions in the scenario's lists. */
   readonly role: number;
   readonly host: number;
+  /** The first host with its address. */
+  readonly machine: number;
   /** Whether it belongs to the test, rather than to the programs under test. */
   readonly isHelper: boolean;
 }
@@ -189,11 +191,13 @@ export function instantiate(
   const replacers = copies.map((copy) => createReplacer(scenario, paths, copy));
   const instances = copies.map(({ role, index, name }, program): Instance => {
     const isOwnHost = name === role.name || name === `${role.name}${index}`;
+    const host = hosts.findIndex((each) => each.name === name);
     return {
       ...replaceTexts(role, replacers[program]!),
       label: isOwnHost ? name : `${role.name} on ${name}`,
       role: roles.indexOf(role),
-      host: hosts.findIndex((host) => host.name === name),
+      host,
+      machine: machineOf(hosts, host),
       isHelper: isHelper(role, programFiles),
     };
   });

@@ -11,7 +11,19 @@ export type Step =
   | TypeStep
   | { readonly kind: "wait"; readonly durationMs: Millis }
   | { readonly kind: "stop"; readonly programs: readonly number[] }
+  | DelayStep
   | CheckStep;
+
+/** From now on, the packets between these programs take this much longer than their link's delay. */
+export interface DelayStep {
+  readonly kind: "delay";
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+  readonly delayMs: Millis;
+}
+
+/** What a script asks of the network. Here, `from` and `to` are the numbers of hosts. */
+export type NetworkRequest = DelayStep | { readonly kind: "watch"; readonly word: string };
 
 /** Types all its lines at the same moment. */
 export interface TypeStep {
@@ -42,6 +54,10 @@ export interface CheckStep {
   readonly grows: boolean | "once" | null;
   /** The port that must be closed on each program's host. Null for another condition. */
   readonly closedPort: number | null;
+  /** The word that must disappear from the programs' packets. Null for another condition. */
+  readonly stopsSending: string | null;
+  /** Whether words may still be missing after the timeout. */
+  readonly mayLack: boolean;
   readonly has: readonly string[];
   readonly once: readonly string[];
   readonly inOrder: readonly string[];
@@ -67,11 +83,12 @@ export interface Mismatch extends ProgramText {
     | "stalled"
     | "growing"
     | "grewToo"
-    | "open";
+    | "open"
+    | "resent";
   /** The words concerned. For an order, they are two, in the order of this text. */
   readonly words: readonly string[];
-  /** For `grewToo`, the program whose text grew first. */
-  readonly other?: number;
+  /** For `grewToo`, the program whose text grew first. For `sameOrder`, the one that disagrees. */
+  readonly other?: ProgramText;
 }
 
 export interface TypedLine extends ProgramText {
@@ -119,7 +136,7 @@ export function findMismatches(check: CheckStep, texts: readonly ProgramText[]):
       ["missing", required.filter((word) => !text.includes(word))],
     ];
     return wordsByKind.flatMap(([kind, words]) =>
-      words.length === 0 ? [] : { kind, words, program, text }
+      words.length === 0 ? [] : { kind, words, program, text, other: texts[0]! }
     );
   });
   return mismatches.sort((a, b) => Number(a.kind === "missing") - Number(b.kind === "missing"));

@@ -15,12 +15,14 @@ import {
   type CheckStep,
   findMismatches,
   type Mismatch,
+  type NetworkRequest,
   type ProgramText,
   type Step,
   type TextSource,
   type TypedLine,
   type TypeStep,
 } from "./script.ts";
+import { MAX_REPEATS, type Sighting } from "./word_watch.ts";
 
 export interface ScriptRules {
   /** How long a program may take to read a line, or to meet a check. */
@@ -29,6 +31,8 @@ export interface ScriptRules {
   readonly readyTimeoutMs: Millis;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
+  /** Whether the logs are compared. If not, the run ends with its script. */
+  readonly comparesLogs: boolean;
 }
 
 /** What a script does to the programs, and what it sees of them. */
@@ -55,6 +59,11 @@ export interface ScriptedPrograms {
   countPackets(): number;
   /** Whether some program is running on a processor, or waiting for one. */
   isAnyRunnable(): boolean;
+  /** The number of the first host with its address, for which its packets count. */
+  machineOf(program: number): number;
+  request(request: NetworkRequest): void;
+  /** The packets that had a watched word. The list grows. */
+  readonly sightings: readonly Sighting[];
 }
 
 /** Each `yield` waits for the next poll. */
@@ -78,6 +87,17 @@ const MAX_SETTLING_DELAYS = 8;
 /** A step with `grows: "once"` watches for this share of the timeout, which covers a round. */
 const WATCH_SHARE = 1 / 3;
 
+/**
+ * A program may print a line when it arrives, and again when it is delivered. So logs that differ in
+ * their order are final only after this time without a packet or any growth. A check that has
+ * already failed then stops waiting for words, too.
+ */
+const IDLE_MS = 5000;
+
+/** Programs have stopped sending a word after this time without it. They get the longer one to stop. */
+const SILENCE_MS = 15_000;
+const MAX_SENDING_MS = 180_000;
+
 const STDERR_ADVICE = `If that is its log, set the role's "log" to "stderr" in the scenario`;
 const LOCALHOST_ADVICE = "Programs that use localhost need --one-host";
 
@@ -98,9 +118,11 @@ export class ScriptRun {
   /** If the next check has `grows: "once"`, its texts before the last line was typed. */
   #baseline: ProgramText[] | undefined;
   /** The program whose text has grown in the current series of checks with `grows: "once"`. */
-  #firstGrown: number | undefined;
+  #firstGrown: ProgramText | undefined;
   /** The names of the checks that have failed. */
   readonly #failedChecks = new Set<string>();
+  /** The delay of the last step that set one. */
+  #extraDelayMs: Millis = 0;
   #now: Millis = 0;
   #packetCount = 0;
   #lastPacketAt: Millis = -Infinity;
@@ -144,8 +166,17 @@ export class ScriptRun {
         case "stop":
           for (const program of step.programs) this.#programs.stop(program);
           break;
+        case "delay":
+          this.#extraDelayMs = step.delayMs;
+          this.#programs.request({
+            ...step,
+            from: step.from.map(this.#programs.machineOf),
+            to: step.to.map(this.#programs.machineOf),
+          });
+          break;
         case "check":
           yield* this.#check(step, index);
+          if (this.#isDecided(steps.slice(index + 1))) return;
           break;
       }
     }
@@ -154,6 +185,12 @@ export class ScriptRun {
     const isOver = (): boolean => findUnread().every(this.#programs.hasExited);
     yield* this.#until(isOver, this.#expectedSince + this.#rules.timeoutMs);
     this.unread = findUnread();
+  }
+
+  /** Whether a check has failed, and the remaining steps can't change the outcome of any. */
+  #isDecided(steps: readonly Step[]): boolean {
+    return this.#failedChecks.size > 0 && !this.#rules.comparesLogs &&
+      steps.every((step) => step.kind !== "check" || this.#failedChecks.has(step.name));
   }
 
   #hasLeft(program: number): boolean {
@@ -221,12 +258,13 @@ export class ScriptRun {
 
   /** Returns a diagnostic if a check found only empty logs, and the scenario may be to blame. */
   #diagnoseEmptyLogs(
-    { name, source, programs, grows, closedPort }: CheckStep,
+    { name, source, programs, grows, closedPort, stopsSending }: CheckStep,
     mismatches: readonly Mismatch[],
     earlierStderr: ReadonlyMap<number, string>,
   ): Diagnostic | null {
     const emptyLogs = mismatches.filter(({ text }) => text === "");
-    if (source !== "log" || closedPort !== null || emptyLogs.length < programs.length) return null;
+    const readsLogs = source === "log" && closedPort === null && stopsSending === null;
+    if (!readsLogs || emptyLogs.length < programs.length) return null;
     const isOnStderr = emptyLogs.every(({ program, kind, words }) => {
       if (this.#programs.logsToStderr(program)) return false; // The pattern left the lines out.
       const stderr = this.#programs.stderrTail(program);
@@ -263,6 +301,7 @@ export class ScriptRun {
 
   #awaitCondition(check: CheckStep): Waiting<Mismatch[]> {
     if (check.closedPort !== null) return this.#awaitClosedPort(check.programs, check.closedPort);
+    if (check.stopsSending !== null) return this.#awaitSilence(check.programs, check.stopsSending);
     if (check.grows === null) return this.#awaitWords(check);
     if (check.grows === "once") return this.#watchGrowth(check);
     return check.grows ? this.#awaitGrowth(check) : this.#awaitPause(check);
@@ -275,16 +314,41 @@ export class ScriptRun {
       .map((program) => ({ program, text: "", kind: "open", words: [] }));
   }
 
+  /** Counting the packets judges slow and fast programs alike, and ends a flood at once. */
+  *#awaitSilence(programs: readonly number[], word: string): Waiting<Mismatch[]> {
+    const { sightings, machineOf } = this.#programs;
+    const deadline = this.#now + MAX_SENDING_MS;
+    let handled = sightings.length;
+    let lastSentAt = this.#now;
+    this.#programs.request({ kind: "watch", word });
+    while (this.#now < lastSentAt + SILENCE_MS) {
+      yield;
+      for (const { host, count } of sightings.slice(handled)) {
+        const program = programs.find((each) => machineOf(each) === host);
+        if (program === undefined) continue;
+        lastSentAt = this.#now;
+        if (count <= MAX_REPEATS && this.#now < deadline) continue;
+        return [{ program, text: "", kind: "resent", words: [word] }];
+      }
+      handled = sightings.length;
+    }
+    return [];
+  }
+
   *#awaitWords(check: CheckStep): Waiting<Mismatch[]> {
     const findAll = (): Mismatch[] =>
       findMismatches(check, this.#read(check))
         .filter(({ kind, program }) => kind !== "missing" || !this.#hasLeft(program));
-    const mayResolve = ({ kind }: Mismatch): boolean => kind === "missing" || kind === "sameOrder";
+    const activeAt = (): Millis => Math.max(this.#expectedSince, this.#lastPacketAt, this.#programs.lastGrowthAt());
+    const isActive = (): boolean => this.#now - activeAt() < IDLE_MS;
+    const hasFailed = this.#failedChecks.has(check.name);
+    const mayResolve = ({ kind }: Mismatch): boolean =>
+      kind === "missing" ? !hasFailed || isActive() : kind === "sameOrder" && isActive();
     const isDecided = (): boolean => !findAll().some(mayResolve);
     const deadline = this.#expectedSince + this.#rules.timeoutMs;
     // If the words had to be waited for, a duplicate may be right behind them.
     if (!isDecided() && (yield* this.#until(isDecided, deadline))) yield* this.#settle();
-    return findAll();
+    return findAll().filter(({ kind }) => kind !== "missing" || !check.mayLack);
   }
 
   *#awaitGrowth(check: CheckStep): Waiting<Mismatch[]> {
@@ -305,7 +369,7 @@ export class ScriptRun {
     if (other !== undefined) {
       return findGrown().map((each) => ({ ...each, kind: "grewToo", words: [], other }));
     }
-    this.#firstGrown = findGrown()[0]!.program;
+    this.#firstGrown = findGrown()[0];
     return [];
   }
 
@@ -327,7 +391,7 @@ export class ScriptRun {
   }
 
   *#settle(): Waiting {
-    const { delayMs } = this.#rules;
+    const delayMs = this.#rules.delayMs + this.#extraDelayMs;
     const startedAt = this.#now;
     const activeAt = (): Millis => Math.max(startedAt, this.#lastPacketAt, this.#lastRunnableAt);
     const isQuiet = (): boolean => this.#now - activeAt() >= QUIET_MS + 2 * delayMs;

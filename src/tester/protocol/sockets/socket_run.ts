@@ -36,8 +36,6 @@ export interface RunRules extends ScriptRules {
   readonly settleMs: Millis;
   /** The number of entries that completes a log, if it is known. */
   readonly deliveries: number | null;
-  /** Whether the logs are compared. If not, the run ends with its script. */
-  readonly comparesLogs: boolean;
   /** Whether a pattern selects the logs' entries. */
   readonly hasPattern: boolean;
 }
@@ -59,6 +57,8 @@ export interface SocketRunOutbox extends
     | "isPortOpen"
     | "countPackets"
     | "isAnyRunnable"
+    | "request"
+    | "sightings"
   > {
   /** Spawns a process that waits for the action `start`, so that all copies start together. */
   spawn(program: number): void;
@@ -129,6 +129,7 @@ export class SocketRun {
         this.#pauses.change(instances[id]!.host, 1); // So that no fault's end resumes it.
         outbox.control(id, "stop");
       },
+      machineOf: (id) => instances[id]!.machine,
       hasIndirectLog: (id) => rules.hasPattern || instances[id]!.log?.kind === "file",
       logsToStderr: (id) => instances[id]!.log?.kind === "stderr",
       hasExited: (id) => this.#programs[id]!.state === "exited",

@@ -236,6 +236,17 @@ Deno.test("a script's checks replace the comparison, and a failed one shows its 
   ]);
 });
 
+Deno.test("a failed comparison of orders shows both logs", () => {
+  const scene = scripted(["order", { sameOrder: ["a", "b"] }, [["sameOrder", "a", "b"]]]);
+  Object.assign(scene.script.outcomes[0].mismatches[0], {
+    text: "a\nb",
+    other: { program: 1, text: "b\na" },
+  });
+  const [, check] = expect("a b | b a", scene, /n0's log has "a" before "b", unlike n1's/);
+  assert.deepEqual(check.witness!.nodes, [0, 1]);
+  assert.match(check.details!.join(""), /n0's log had: {2}a {2}bn1's log had: {2}b {2}a$/);
+});
+
 Deno.test("a missing word fails one check, and earns nothing in those that need it", () => {
   const earlierStall = { kind: "stalled", program: 1, words: [] };
   const findings = expect(

@@ -103,6 +103,7 @@ export function scripted(...checks) {
     lacks: [],
     grows: null,
     closedPort: null,
+    stopsSending: null,
   };
   const steps = checks.map(([name, fields]) => (
     {

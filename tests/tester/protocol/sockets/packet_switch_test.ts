@@ -18,9 +18,41 @@ function createSwitch() {
   const hosts = [{ name: "a", address: "192.0.2.1" }, { name: "b", address: "192.0.2.2" }];
   const linkOf = () => ({ delayMs: 10, next: () => [10] });
   const flights: Flight[] = [];
-  const outbox = { forward() {}, reject() {}, keep: (flight) => flights.push(flight) };
-  return { network: new PacketSwitch({ hosts, keepsFlights: true, linkOf }, outbox), flights };
+  const counts: number[] = [];
+  const network = new PacketSwitch({ hosts, keepsFlights: true, linkOf }, {
+    forward() {},
+    reject() {},
+    keep: (flight) => flights.push(flight),
+    report: ({ count }) => counts.push(count),
+  });
+  return { network, flights, counts };
 }
+
+Deno.test("an extra delay applies to its link alone, and ends without reordering", () => {
+  const { network, flights } = createSwitch();
+  network.handleRequest({ kind: "delay", from: [1], to: [0], delayMs: 500 });
+  for (let now = 0; now <= 300; now++) {
+    const delayMs = { 5: 100, 15: 0 }[now];
+    if (delayMs !== undefined) {
+      network.handleRequest({ kind: "delay", from: [0], to: [1], delayMs });
+    }
+    if ([0, 10, 20, 30, 200].includes(now)) network.receive(0, DATAGRAM, now);
+    network.tick(now);
+  }
+  assert.deepEqual(
+    flights.map(({ sentAt, endedAt }) => `${sentAt} ${endedAt}`),
+    ["0 10", "10 120", "20 121", "30 121", "200 210"],
+  );
+});
+
+Deno.test("only packets with the watched word are reported, up to the first beyond the limit", () => {
+  const { network, counts } = createSwitch();
+  for (const word of ["y", "x"]) {
+    network.handleRequest({ kind: "watch", word });
+    for (let i = 0; i < 100; i++) network.receive(0, DATAGRAM, 0);
+    assert.deepEqual(counts, Array.from({ length: word === "x" ? 61 : 0 }, (_, i) => i + 1));
+  }
+});
 
 Deno.test("the switch's partitions count from the start of its clock", () => {
   const { network, flights } = createSwitch();

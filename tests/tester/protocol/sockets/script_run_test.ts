@@ -222,10 +222,66 @@ Deno.test("of the steps that may see growth once, the second that does fails", (
 
 Deno.test("a pause isn't waited for in a log that has stalled", () => {
   const { until, outcomes } = scene(
-    [true, false].map((grows) => ({ check: "x", host: "p0", grows })),
+    [true, false].map((grows) => ({ check: `${grows}`, host: "p0", grows })),
   );
   until();
   assert.deepEqual(outcomes(), ["2050 stalled 0", "2050"]);
+});
+
+Deno.test("a script ends once the rest can't change any check, unless logs are compared", () => {
+  const typedLines = (lastCheck, rules = {}) => {
+    const { until, typed } = scene([
+      { check: "x", host: "p0", has: ["a"] },
+      { host: "p0", type: "b" },
+      { check: lastCheck, host: "p0", has: ["b"] },
+    ], rules);
+    until();
+    return typed().length;
+  };
+  assert.equal(typedLines("x"), 0);
+  assert.equal(typedLines("y"), 1);
+  assert.equal(typedLines("x", { comparesLogs: true }), 1);
+});
+
+Deno.test("different orders are final once the programs are quiet, and may heal before", () => {
+  const resultOf = (act) => {
+    const check = { check: "x", host: "p", sameOrder: ["a", "b"] };
+    const { until, programs, outcomes } = scene([check], { timeoutMs: 30_000 });
+    programs.logs = ["a b", "b a"];
+    until(Infinity, (now) => act(programs, now));
+    return outcomes();
+  };
+  assert.deepEqual(resultOf(() => {}), ["6100 sameOrder 1"]);
+  const deliverLate = (programs, now) => now < 9000 ? programs.packets++ : programs.logs[1] += " b";
+  assert.deepEqual(resultOf(deliverLate), ["9550"]);
+});
+
+Deno.test("with mayLack, only the order of the words that have arrived counts", () => {
+  const resultOf = (log) => {
+    const check = { check: "x", host: "p", sameOrder: ["a", "b", "c"], mayLack: true };
+    const { until, programs, outcomes } = scene([check]);
+    programs.logs = ["a b c", log];
+    until();
+    return outcomes();
+  };
+  assert.deepEqual(resultOf("a c"), ["2050"]);
+  assert.deepEqual(resultOf("c a"), ["2050 sameOrder 1"]);
+});
+
+Deno.test("a word must disappear from the packets, within a number of them and a time", () => {
+  const resultOf = (periodMs, lastAt, host = 0) => {
+    const { until, programs, outcomes } = scene([{ check: "x", host: "p0", stopsSending: "a" }]);
+    const { sightings } = programs;
+    until(Infinity, (now) => {
+      const isDue = now >= 1000 + sightings.length * periodMs && now <= lastAt;
+      if (isDue) sightings.push({ host, count: sightings.length + 1 });
+    });
+    return outcomes();
+  };
+  assert.deepEqual(resultOf(5000, 100_000), ["111000"]);
+  assert.deepEqual(resultOf(50, Infinity), ["4000 resent 0"]);
+  assert.deepEqual(resultOf(5000, Infinity), ["181000 resent 0"]);
+  assert.deepEqual(resultOf(50, Infinity, 1), ["15550"]);
 });
 
 Deno.test("a program that has exited lacks no words, but only if it was allowed to", () => {

@@ -24,6 +24,7 @@ export function virtualRun(file, rules = {}, roleCommands?) {
     ports: new Set<number>(),
     deaf: new Set<number>(),
     packets: 0,
+    sightings: [] as { host: number; count: number }[],
     isRunnable: false,
     onLine(_id: number, _line: string) {},
   };
@@ -43,6 +44,8 @@ export function virtualRun(file, rules = {}, roleCommands?) {
     spawn: (id) => spawning.push(id),
     control: (id, action) => actions.push(`${now} ${action} ${id}`),
     startClock: () => actions.push(`${now} clock`),
+    request: (request) => actions.push(`${now} ${JSON.stringify(request)}`),
+    sightings: programs.sightings,
     stdoutTail: () => "",
     stderrTail: (id) => programs.stderr[id],
     isPortOpen: (_, port) => programs.ports.has(port),

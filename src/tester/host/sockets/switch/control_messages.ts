@@ -11,6 +11,8 @@ import type { Flight } from "../../../protocol/run_record.ts";
 import type { VirtualHost } from "../../../protocol/sockets/addresses.ts";
 import type { NetworkRecord } from "../../../protocol/sockets/network_record.ts";
 import type { SwitchRecord } from "../../../protocol/sockets/packet_switch.ts";
+import type { NetworkRequest } from "../../../protocol/sockets/script.ts";
+import type { Sighting } from "../../../protocol/sockets/word_watch.ts";
 import type { HostNamespaces } from "./host_namespaces.ts";
 
 export interface NetworkSettings {
@@ -28,7 +30,8 @@ export interface NetworkSettings {
 /** "open" comes first. The end of the input closes the network. */
 export type SwitchCommand =
   | { readonly kind: "open"; readonly settings: NetworkSettings }
-  | { readonly kind: "startClock"; readonly cuts: readonly PlannedPartition[] };
+  | { readonly kind: "startClock"; readonly cuts: readonly PlannedPartition[] }
+  | NetworkRequest;
 
 export interface Opened {
   readonly kind: "opened";
@@ -41,6 +44,7 @@ export type FinalRecord = SwitchRecord & Omit<NetworkRecord, "flights">;
 
 export type SwitchReply =
   | Opened
+  | { readonly kind: "sighting"; readonly sighting: Sighting }
   | { readonly kind: "flights"; readonly flights: readonly Flight[] }
   | { readonly kind: "closed"; readonly record: FinalRecord }
   | { readonly kind: "failed"; readonly message: string };

@@ -11,6 +11,8 @@ import { Errno } from "../../../../net/udp/linux_socket.ts";
 import { systemCall, SystemCallError } from "../../../../os/system_call.ts";
 import type { Link } from "../../../protocol/network.ts";
 import { PacketSwitch, type SwitchRecord } from "../../../protocol/sockets/packet_switch.ts";
+import type { NetworkRequest } from "../../../protocol/sockets/script.ts";
+import type { Sighting } from "../../../protocol/sockets/word_watch.ts";
 import { decodePacket, encodeRejection } from "../../../wire/sockets/ip_codec.ts";
 import type { CaptureFile } from "./capture_file.ts";
 import { FlightBuffer, type NetworkSettings } from "./control_messages.ts";
@@ -36,7 +38,7 @@ export class SwitchHost {
   /** No waiting packet is older. This keeps links FIFO, even if the system's clock is set. */
   #minSentAt: Millis = 0;
 
-  constructor(settings: NetworkSettings, capture: CaptureFile | null) {
+  constructor(settings: NetworkSettings, capture: CaptureFile | null, report: (sighting: Sighting) => void) {
     const { hosts, keepsFlights } = settings;
     const linkOf = (from: number, to: number): Link => createLink(settings, from, to);
     this.#socket = new PacketSocket(hosts.length);
@@ -45,6 +47,7 @@ export class SwitchHost {
     this.#switch = new PacketSwitch({ hosts, keepsFlights, linkOf }, {
       forward: (host, { bytes }) => this.#socket.send(host, bytes),
       keep: (flight) => this.flights.add(flight),
+      report,
       reject: (host, packet) => {
         const reply = encodeRejection(packet);
         this.#capture?.add(reply, unixTimeMs());
@@ -55,6 +58,10 @@ export class SwitchHost {
 
   startClock(cuts: readonly PlannedPartition[]): void {
     this.#switch.startClock(cuts, performance.now());
+  }
+
+  handleRequest(request: NetworkRequest): void {
+    this.#switch.handleRequest(request);
   }
 
   /** Forwards packets until stdin is readable or closed. */

@@ -38,23 +38,21 @@ export function runSwitch(): void {
   // The event loop never runs, so the kernel has to reap orphans.
   libc("signal")(SIGCHLD, SIG_IGN);
   try {
-    const commands = readCommands();
-    const first = commands.next().value;
-    if (first?.kind === "open") serve(first.settings, commands);
+    const [first] = readCommands(() => {});
+    if (first?.kind === "open") serve(first.settings);
   } catch (error) {
     reply({ kind: "failed", message: (error as Error).message });
   }
 }
 
-function serve(settings: NetworkSettings, commands: Iterable<SwitchCommand>): void {
+function serve(settings: NetworkSettings): void {
   const capture = settings.captureFile === null ? null : new CaptureFile(settings.captureFile);
   const { opened, host } = setUp(settings, capture);
   reply(opened);
-  host.runUntilInput();
-  for (const command of commands) {
-    assert(command.kind === "startClock", "a network is opened once");
-    host.startClock(command.cuts);
-    host.runUntilInput();
+  for (const command of readCommands(() => host.runUntilInput())) {
+    assert(command.kind !== "open", "a network is opened once");
+    if (command.kind === "startClock") host.startClock(command.cuts);
+    else host.handleRequest(command);
   }
   const readCounters = (read: (namespaces: HostNamespaces) => number): number[] =>
     opened.namespaces.map((each, i) => machineOf(settings.hosts, i) === i ? read(each) : 0);
@@ -83,7 +81,7 @@ function setUp(
     randomizePids();
     return {
       opened: { kind: "opened", pid, namespaces: createHosts(settings.hosts) },
-      host: new SwitchHost(settings, capture),
+      host: new SwitchHost(settings, capture, (sighting) => reply({ kind: "sighting", sighting })),
     };
   } catch (error) {
     throw setUpError((error as Error).message);
@@ -99,10 +97,12 @@ function randomizePids(): void {
   }
 }
 
-function* readCommands(): Generator<SwitchCommand, undefined> {
+/** One read may return several commands, so `awaitInput` comes before each read. */
+function* readCommands(awaitInput: () => void): Generator<SwitchCommand, undefined> {
   const reader = new ControlReader<SwitchCommand>();
   const buffer = new Uint8Array(READ_BYTES);
   for (;;) {
+    awaitInput();
     const length = Deno.stdin.readSync(buffer);
     if (length === null) return;
     yield* reader.push(buffer.subarray(0, length));
