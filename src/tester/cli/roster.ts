@@ -13,6 +13,8 @@
  * `--scenario` or an `--assignment`, the last column is the folder, which options may follow.
  */
 
+import { findSimilar } from "@optique/core/suggestion";
+import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { describeTrailingSeparator } from "../../cli/config_files/comments.ts";
 import { readEntries, type Warn } from "../../cli/config_files/config_file.ts";
@@ -20,8 +22,11 @@ import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
 import { quote } from "../../cli/quote.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
 import { readTextFile, withErrorLocation } from "../../os/files.ts";
+import { findCommand } from "../../os/find_command.ts";
 import { commandLine, rejectShellOperators, shellSplit } from "../../os/shell_quote.ts";
+import { fallbackUnlessTransient } from "../../os/transient_error.ts";
 import { TEST_WORKLOADS, type TestWorkload, WORKLOADS } from "../protocol/messages.ts";
+import { findCommandPaths, isFolder } from "./command_paths.ts";
 import {
   asSyntaxError,
   formatFlags,
@@ -94,16 +99,75 @@ export async function loadRoster(
   warn: Warn,
 ): Promise<Submission[]> {
   const text = await readTextFile(path, MAX_FILE_BYTES);
-  return await parseRoster(text, path, workload, commonFlags, warn);
+  const check = async (submission: Submission, entry: Entry<Field>): Promise<void> => {
+    const problem = hasScenario(submission.test)
+      ? describeWrongFolder(submission, entry, dirname(path))
+      : await describeWrongCommand(submission);
+    if (problem === null) return;
+    throw new SyntaxError(
+      `${path}:${entry.line}: ${problem}. ${describeFormat(workload, commonFlags)}`,
+    );
+  };
+  return await parseRoster(text, path, workload, commonFlags, warn, check);
 }
 
-/** Like `loadRoster`, but from text. Throws a SyntaxError if the text is invalid. */
+/** Says which of the three formats the command line asks for, and how to write a full name. */
+function describeFormat(workload: TestWorkload | undefined, commonFlags: TestFlags): string {
+  const format = hasScenario(commonFlags)
+    ? "With --scenario or --assignment, write each line as NAME FOLDER"
+    : workload === undefined
+    ? "Unless the command line names the workload, write each line as NAME WORKLOAD COMMAND"
+    : "Without --scenario or --assignment, write each line as NAME COMMAND";
+  return `${format}, and put a name with spaces in double quotes`;
+}
+
+/** Tells a folder that wasn't handed in from a command, or from the rest of a name and a folder. */
+function describeWrongFolder(
+  { folder }: Submission,
+  entry: Entry<Field>,
+  base: string,
+): string | null {
+  if (isFolder(folder)) return null;
+  const cell = entry.find("folder")?.replace(TRAILING_OPTIONS, "") ?? "";
+  if (existsSync(folder)) return `${quote(cell)} is a file, and not a folder`;
+  if (!/\s/.test(cell)) return null;
+  // Only quotes or separators show where the name ends.
+  const isDelimited = /["',;|\t]|^\W*\w+:/.test(entry.text.replace(TRAILING_OPTIONS, ""));
+  const { paths } = findCommandPaths(cell.split(/\s+/), base, "");
+  if (isDelimited && paths.length === 0) return null;
+  return `there is no folder ${quote(cell)} (if it wasn't handed in, put it in double quotes)`;
+}
+
+/** A missing program wasn't handed in. Any other command that can't run is the teacher's error. */
+async function describeWrongCommand({ name, folder, test }: Submission): Promise<string | null> {
+  const [word] = test.command;
+  if (word === undefined) return null;
+  const path = resolve(folder, word);
+  const isProgram = findCommandPaths(test.command, folder, name).program === path;
+  if (word.includes("/") ? isProgram && !isFolder(path) : isProgram && !existsSync(path)) {
+    return null;
+  }
+  const isFound = await findCommand(word.includes("/") ? path : word)
+    .then(() => true, fallbackUnlessTransient(false));
+  if (isFound) return null;
+  if (isFolder(path)) return `${quote(word)} is a folder, and not a command`;
+  return existsSync(path)
+    ? `${quote(word)} is a file: put its interpreter, or ./, before it`
+    : `the command ${quote(word)} isn't installed: install it, or correct the line`;
+}
+
+/**
+ * Like `loadRoster`, but from text. Throws a SyntaxError if the text is invalid.
+ *
+ * @param check Rejects a submission that doesn't fit the files on disk.
+ */
 export async function parseRoster(
   text: string,
   path: string,
   workload: TestWorkload | undefined,
   commonFlags: TestFlags,
   warn: Warn = () => {},
+  check?: (submission: Submission, entry: Entry<Field>) => Promise<void>,
 ): Promise<Submission[]> {
   const lastColumn = hasScenario(commonFlags) ? "folder" : "command";
   const schema = rosterSchema(workload ? ["name", lastColumn] : ["name", "workload", "command"]);
@@ -113,11 +177,12 @@ export async function parseRoster(
     parseSubmissions(entry, dirname(path), workload, commonFlags, knownSpellings);
   const firstLineByName = new Map<string, number>();
   for (const entry of await readEntries(text, path, schema, { check: parseEntry, warn })) {
-    withErrorLocation(`${path}:${entry.line}`, () => {
+    const added = withErrorLocation(`${path}:${entry.line}`, () => {
       const command = entry.find("command") ?? "";
       if (/[^\\][,;]$/.test(command)) warn(describeTrailingSeparator(command, entry.line, path));
       firstLineByName.getOrInsert(parseName(entry), entry.line);
-      for (const submission of parseEntry(entry, spellings)) {
+      const parsed = parseEntry(entry, spellings);
+      for (const submission of parsed) {
         const earlier = submissions.getOrInsert(
           `${submission.name}\n${submission.column}`,
           submission,
@@ -132,7 +197,9 @@ export async function parseRoster(
       if (submissions.size > MAX_SUBMISSIONS) {
         throw new RangeError(`too many submissions (at most ${MAX_SUBMISSIONS})`);
       }
+      return parsed;
     });
+    if (added[0] !== undefined) await check?.(added[0], entry);
   }
   if (submissions.size === 0) throw new SyntaxError(`${path}: lists no programs`);
   if (!/[\r\n]/.test(text.trim()) && submissions.values().some(looksLikeJoinedLines)) {
@@ -190,8 +257,13 @@ function parseSubmissions(
   const workloadList = fixedWorkload === undefined
     ? entry.get("workload")
     : entry.find("workload") ?? fixedWorkload;
-  const workloads = workloadList.toLowerCase().split(/[\s,;]+/).filter(Boolean)
-    .map((word) => parseKeyword(word, { noun: "workload", keywords: TEST_WORKLOADS }));
+  const workloads = workloadList.toLowerCase().split(/[\s,;]+/).filter(Boolean).map((word) => {
+    // Unless it is a misspelling, the word is part of a name, a command or a folder.
+    const isNear = findSimilar(word, TEST_WORKLOADS, { maxDistance: 2 }).length > 0;
+    const hint = `use ${TEST_WORKLOADS.join(", ")}. ${describeFormat(fixedWorkload, commonFlags)}`;
+    const hints = isNear ? {} : { [word]: hint };
+    return parseKeyword(word, { noun: "workload", keywords: TEST_WORKLOADS, hints });
+  });
   if (workloads.length === 0) {
     throw new SyntaxError(`expected a workload, found ${quote(workloadList)}`);
   }
