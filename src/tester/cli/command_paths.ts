@@ -12,16 +12,19 @@ export interface CommandPaths {
 
 const SOURCE_FILE = /\.(?:py|[cm]?[jt]s|jar|java|go|rb|sh|c|cc|cpp|rs|pl|php|lua|exs|clj)$/;
 
+const KERNEL_PATH = /^\/(?:dev(?!\/shm\/)|proc|sys)\b/;
+
 /** The words after which a program's folder follows. */
 const BEFORE_FOLDER = /^(?:cd|-C|-cp|-classpath|--class-path)$/;
 const BEFORE_MODULE = /^(?:-m|java)$/;
 
 /** Whether a file's name has all words of the student's name, or only such words. */
-export function isNamedAfter(path: string, student: string): boolean {
+export function isNamedAfter(fileName: string, student: string): boolean {
   const wordsOf = (text: string): string[] =>
-    text.normalize().toLowerCase().match(/\p{L}+|\p{N}+/gu) ?? [text];
-  const [file, name] = [wordsOf(basename(path)), wordsOf(student)];
-  return name.every((word) => file.includes(word)) || file.every((word) => name.includes(word));
+    text.normalize().toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [text];
+  const [file, name] = [wordsOf(fileName), wordsOf(student)];
+  return name.every((word) => file.includes(word)) || file.includes(name.join("")) ||
+    file.every((word) => name.includes(word));
 }
 
 export function findCommandPaths(
@@ -40,15 +43,17 @@ export function findCommandPaths(
       if (index === 0 && !/[/=]/.test(word) && !SOURCE_FILE.test(word)) continue; // It's on the PATH.
       const previous = words[index - 1] ?? "";
       const named = resolveWord(word, previous, folder);
-      const existing = named.filter((path) => existsSync(path));
+      const existing = named.filter((path) => existsSync(path) && !KERNEL_PATH.test(path));
       paths.push(...existing.map((path) => findToolchain(path) ?? path));
       const isModule = BEFORE_MODULE.test(previous);
-      const isOperand = !/^-|[=:{*$]/.test(word) && !/^(?:-o|>)$/.test(previous);
+      const isOperand = !/^-|[=:{*$]/.test(word) && !KERNEL_PATH.test(word) &&
+        !/^(?:-o|>)$/.test(previous);
       const looksLikeProgram = SOURCE_FILE.test(word) ||
         word.includes("/") && commands.length === 1 ||
-        isModule && named.some((path) => isNamedAfter(dirname(path), student));
+        isModule && named.some((path) => isNamedAfter(basename(dirname(path)), student));
       if (BEFORE_FOLDER.test(previous)) {
-        found ??= named.find((path) => isNamedAfter(path, student)) ?? existing[0] ?? named[0];
+        found ??= named.find((path) => isNamedAfter(basename(path), student)) ?? existing[0] ??
+          named[0];
       } else if (isOperand && !isInterpreter(words.slice(index), folder)) {
         found ??= existing[0] ?? (looksLikeProgram ? named[0] : undefined);
         isSettled ||= isModule && found === undefined;

@@ -130,9 +130,9 @@ function describeWrongFolder(
   if (isFolder(folder)) return null;
   const cell = entry.find("folder")?.replace(TRAILING_OPTIONS, "") ?? "";
   if (existsSync(folder)) return `${quote(cell)} is a file, and not a folder`;
-  if (!/\s/.test(cell)) return null;
+  if (!/\s/.test(cell) || entry.text.includes(`"${cell}"`)) return null;
   // Only quotes or separators show where the name ends.
-  const isDelimited = /["',;|\t]|^\W*\w+:/.test(entry.text.replace(TRAILING_OPTIONS, ""));
+  const isDelimited = /[",;|\t]|\s'|^\W*\w+:/.test(entry.text.replace(TRAILING_OPTIONS, ""));
   const { paths } = findCommandPaths(cell.split(/\s+/), base, "");
   if (isDelimited && paths.length === 0) return null;
   return `there is no folder ${quote(cell)} (if it wasn't handed in, put it in double quotes)`;
@@ -141,7 +141,8 @@ function describeWrongFolder(
 /** A missing program wasn't handed in. Any other command that can't run is the teacher's error. */
 async function describeWrongCommand({ name, folder, test }: Submission): Promise<string | null> {
   const [word] = test.command;
-  if (word === undefined) return null;
+  // A name with a placeholder is looked up when the run starts.
+  if (word === undefined || word.includes("{")) return null;
   const path = resolve(folder, word);
   const isProgram = findCommandPaths(test.command, folder, name).program === path;
   if (word.includes("/") ? isProgram && !isFolder(path) : isProgram && !existsSync(path)) {

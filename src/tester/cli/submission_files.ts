@@ -11,10 +11,10 @@ import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { describeFileError, resolvePath } from "../../os/files.ts";
-import { findCommandPaths, isFolder, isNamedAfter } from "./command_paths.ts";
+import { type CommandPaths, findCommandPaths, isFolder, isNamedAfter } from "./command_paths.ts";
 import type { Submission } from "./roster.ts";
 import { parseScenario } from "./sockets/scenario_file.ts";
-import { hasScenario, type TestOptions } from "./test_options.ts";
+import { hasScenario, type TestOptions, type TestSpec } from "./test_options.ts";
 
 export interface SubmissionFiles {
   /** The files and folders that its programs may read, as absolute paths without links. */
@@ -26,12 +26,17 @@ export interface SubmissionFiles {
 }
 
 /** What a line of the roster names. */
-interface Line {
+interface Line extends CommandPaths {
   readonly name: string;
   /** The working folder, without links. */
   readonly folder: string;
-  readonly program: string | null;
-  readonly paths: readonly string[];
+}
+
+/** A line, with the paths that aren't common to most students. */
+interface Claim extends Line {
+  readonly own: readonly string[];
+  /** The path that best tells its submission from the others. */
+  readonly anchor: string;
 }
 
 /** Entries that may hold other students' work or grades, such as `.git` and archives. */
@@ -44,45 +49,37 @@ export function findSubmissionFiles(
   { report, out, scenario }: TestOptions,
 ): Map<Submission, SubmissionFiles> {
   const classFolder = resolvePath(resolve(dirname(roster)));
-  const lines = new Map(submissions.map((each) => [each, readLine(each, classFolder, scenario)]));
   const teachers = [roster, report, out].flatMap((path) => path ? resolvePath(resolve(path)) : []);
-  const layout = new ClassLayout([...lines.values()], classFolder, teachers);
-  const files = new Map([...lines].map(([submission, line]) => {
-    const view = layout.findView(line);
-    const hasCommand = submission.test.command.length > 0 || hasScenario(submission.test);
-    const absence = hasCommand
-      ? describeAbsence(line, view.visible, classFolder)
+  const claims = findClaims(submissions.map((each) => readLine(each, scenario)), classFolder);
+  const files = new Map(submissions.map((submission, index) => {
+    const view = findView(claims[index]!, claims, classFolder, teachers);
+    const absence = submission.test.command.length > 0 || hasScenario(submission.test)
+      ? describeAbsence(claims[index]!, view.visible, classFolder)
       : "there is no command";
     return [submission, { ...view, absence }];
   }));
-  if (files.values().every(({ absence }) => absence !== null)) {
-    const first = submissions[0]!;
-    throw new UsageError(
-      `${roster}:${first.line}: ${escapeControls(files.get(first)!.absence!)}, and nobody else ` +
-        `has handed anything in: check the paths, which are relative to ${classFolder}`,
-    );
-  }
-  return files;
+  if (files.values().some(({ absence }) => absence === null)) return files;
+  const first = submissions[0]!;
+  throw new UsageError(
+    `${roster}:${first.line}: ${escapeControls(files.get(first)!.absence!)}, and nobody else ` +
+      `has handed anything in: check the paths, which are relative to ${classFolder}`,
+  );
 }
 
-function readLine(submission: Submission, classFolder: string, classScenario?: string): Line {
-  const { name, test } = submission;
-  const folder = resolvePath(submission.folder);
+function readLine({ name, test, folder: typedFolder }: Submission, classScenario = ""): Line {
+  const folder = resolvePath(typedFolder);
   if (!hasScenario(test)) return { name, folder, ...findCommandPaths(test.command, folder, name) };
   // A scenario in a student's folder may be the student's work, so it makes nothing visible.
   const isTeachers = test.scenario !== undefined &&
-    (test.scenario === resolve(classScenario ?? "") || folder === classFolder ||
-      !ancestors(test.scenario).includes(submission.folder));
-  const commands = [
-    ...test.roles.map(({ command }) => command),
-    ...isTeachers ? readScenarioCommands(submission) : [],
-  ];
+    (test.scenario === resolve(classScenario) || !ancestors(test.scenario).includes(typedFolder));
+  const commands = isTeachers ? readScenarioCommands(test) : test.roles.map((role) => role.command);
   const paths = commands.flatMap((command) => findCommandPaths(command, folder, name).paths);
+  const hasSubfolder = paths.some((path) => isNamedAfter(relative(folder, dirname(path)), name));
   // A role's file may be built first, or have another name in this student's solution.
-  return { name, folder, program: null, paths: [folder, ...paths] };
+  return { name, folder, program: null, paths: hasSubfolder ? paths : [folder, ...paths] };
 }
 
-function readScenarioCommands({ test: { scenario = "", roles } }: Submission): string[][] {
+function readScenarioCommands({ scenario = "", roles }: TestSpec): string[][] {
   try {
     return parseScenario(readFileSync(scenario, "utf8"), scenario, roles).roles.map((role) =>
       [...role.command, ...Object.values(role.environment)]
@@ -93,126 +90,74 @@ function readScenarioCommands({ test: { scenario = "", roles } }: Submission): s
   }
 }
 
-/** Knows whose files are where. */
-class ClassLayout {
-  readonly #classFolder: string;
-  /** The roster and the folders of the results. */
-  readonly #teachers: readonly string[];
-  /** The folders that hold more than the class's files: the home, `/tmp` and their ancestors. */
-  readonly #general = new Set([homedir(), tmpdir()].map(resolvePath).flatMap(ancestors));
-  /** The paths that most students' lines name. They are nobody's own. */
-  readonly #common: ReadonlySet<string>;
-  /** For each file or folder, the students who have a path of their own there. */
-  readonly #owners = new Map<string, Set<string>>();
-  readonly #lines: readonly Line[];
-  readonly #linesByAnchor: ReadonlyMap<string, readonly Line[]>;
-
-  constructor(lines: readonly Line[], classFolder: string, teachers: readonly string[]) {
-    this.#lines = lines;
-    this.#classFolder = classFolder;
-    this.#teachers = teachers;
-    const users = new Map<string, Set<string>>();
-    for (const { name, folder, paths } of lines) {
-      for (const path of [folder, ...paths]) users.getOrInsert(path, new Set()).add(name);
-    }
-    const half = Math.max(1, new Set(lines.map(({ name }) => name)).size / 2);
-    this.#common = new Set(users.keys().filter((path) => users.get(path)!.size > half))
-      .add(classFolder);
-    for (const [path, names] of users) {
-      if (this.#common.has(path)) continue;
-      // A compiler's output, such as `Ben$1.class`, has the stem of its source.
-      for (const place of [...ancestors(path), stemOf(path)]) {
-        for (const name of names) this.#owners.getOrInsert(place, new Set()).add(name);
-      }
-    }
-    this.#linesByAnchor = Map.groupBy(lines, (line) => this.#findAnchor(line));
+function findClaims(lines: readonly Line[], classFolder: string): Claim[] {
+  const users = new Map<string | null, Set<string>>();
+  for (const { name, folder, program, paths } of lines) {
+    for (const path of [folder, program, ...paths]) users.getOrInsert(path, new Set()).add(name);
   }
-
-  findView(line: Line): Omit<SubmissionFiles, "absence"> {
-    // Students who run the same program are a team.
-    const team = new Set(
-      this.#lines.filter(({ name }) => name === line.name)
-        .flatMap((own) => this.#linesByAnchor.get(this.#findAnchor(own))!.map(({ name }) => name)),
-    );
-    const hasClassmate = (path: string) => !(this.#owners.get(path)?.isSubsetOf(team) ?? true);
-    const home = this.#findHome(line, hasClassmate);
-    const named = line.paths.filter((path) =>
-      (path === this.#classFolder || !this.#general.has(path)) &&
-      !/^\/(?:dev|proc|sys)\b/.test(path)
-    );
-    const shown = new Set<string>();
-    // Outer paths come first: a link inside a visible folder is a student's, and isn't followed.
-    for (const path of [home, ...named].filter(existsSync).sort((a, b) => a.length - b.length)) {
-      if (ancestors(path).some((each) => shown.has(each))) continue;
-      const real = resolvePath(path);
-      if (this.#isShared(real, hasClassmate)) {
-        for (const entry of this.#listShared(real, line, home, team, hasClassmate)) {
-          shown.add(entry);
-        }
-      } else if (isFolder(path) || this.#common.has(path) || !isLink(path)) shown.add(path);
-    }
-    const visible = [...new Set([...shown].map(resolvePath))];
-    const needed = new Set([this.#classFolder, ...visible].flatMap(ancestors));
-    const classmates = this.#linesByAnchor.keys().filter((path) =>
-      hasClassmate(path) && !ancestors(path).some((each) => shown.has(each)) &&
-      resolvePath(path) === path
-    );
-    return {
-      visible,
-      hidden: [...this.#teachers, ...classmates].filter((path) => !needed.has(path)),
-    };
-  }
-
-  /** Returns the path that best tells a line's submission from the others. */
-  #findAnchor({ folder, program, paths }: Line): string {
+  const half = Math.max(1, new Set(lines.map(({ name }) => name)).size / 2);
+  const isOwn = (path: string) => path !== classFolder && users.get(path)!.size <= half;
+  return lines.map((line) => {
+    const { folder, program, paths } = line;
     const inside = paths.filter((path) => ancestors(path).includes(folder));
-    const candidates = [...program === null ? [] : [program], ...inside];
-    return [folder, ...candidates].find((path) => !this.#common.has(path)) ?? candidates[0] ??
-      folder;
-  }
+    const candidates = program === null ? inside : [program, ...inside];
+    const fallback = folder === classFolder ? candidates[0] ?? folder : folder;
+    const anchor = [folder, ...candidates].find(isOwn) ?? fallback;
+    return { ...line, anchor, own: [folder, ...paths].filter(isOwn) };
+  });
+}
 
-  /** Returns the student's own folder, or else the shared folder that has the program. */
-  #findHome(line: Line, hasClassmate: (path: string) => boolean): string {
-    const anchor = this.#findAnchor(line);
-    const ownFolders = (path: string) =>
-      ancestors(path).filter((each) => isFolder(each) && !this.#isShared(each, hasClassmate));
-    const hasSiblings = (path: string) =>
-      hasClassmate(dirname(path)) &&
-      (dirname(path) === this.#classFolder || !this.#general.has(dirname(path)));
-    return [anchor, ...line.paths].flatMap(ownFolders).find((each) =>
-      isNamedAfter(each, line.name)
-    ) ??
-      (anchor === line.folder ? anchor : ownFolders(anchor).find(hasSiblings)) ??
+/** @param teachers The roster and the folders of the results. */
+function findView(
+  { name, folder, paths, own, anchor }: Claim,
+  claims: readonly Claim[],
+  classFolder: string,
+  teachers: readonly string[],
+): Omit<SubmissionFiles, "absence"> {
+  // Students who run the same program are a team.
+  const anchors = new Set(claims.flatMap((each) => each.name === name ? each.anchor : []));
+  const team = new Set(claims.flatMap((each) => anchors.has(each.anchor) ? each.name : []));
+  const classmates = claims.filter((each) => !team.has(each.name));
+  const foreign = [...new Set(classmates.flatMap((each) => each.own))];
+  const taken = new Set(foreign.flatMap((path) => [...ancestors(path), stemOf(path)]));
+  // These folders have more than the class's files.
+  const general = new Set([homedir(), tmpdir()].map(resolvePath).flatMap(ancestors));
+  const reserved = new Set([classFolder, ...teachers].flatMap(ancestors)).union(general).union(
+    taken,
+  );
+  const isShared = (path: string) => reserved.has(path) || existsSync(join(path, "grades.csv"));
+
+  const foldersTo = (path: string) =>
+    ancestors(path).filter((each) => isFolder(each) && !isShared(each));
+  const hasClassmates = (path: string) =>
+    taken.has(path) && (path === classFolder || !general.has(path));
+  const home =
+    [anchor, ...paths].flatMap(foldersTo).find((path) => isNamedAfter(basename(path), name)) ??
+      (anchor === folder
+        ? folder
+        : foldersTo(anchor).find((path) => hasClassmates(dirname(path)))) ??
       (isFolder(anchor) ? anchor : dirname(anchor));
-  }
 
-  #isShared(path: string, hasClassmate: (path: string) => boolean): boolean {
-    return isFolder(path) && (hasClassmate(path) || this.#general.has(path) ||
-      [this.#classFolder, ...this.#teachers].some((each) => ancestors(each).includes(path)) ||
-      existsSync(join(path, "grades.csv")));
+  const isLibrary = (path: string) =>
+    !COLLECTION.test(basename(path)) && !isShared(path) && !taken.has(stemOf(path)) &&
+    !classmates.some((each) => isNamedAfter(basename(path), each.name)) &&
+    !isLink(path) && (!isPrivate(path) || isPrivate(anchor)) &&
+    // Beside a student's folder, the other folders may be those of students who aren't listed.
+    !(isFolder(path) && (general.has(dirname(path)) || dirname(path) === dirname(home)));
+  const named = paths.filter((path) => path === classFolder || !general.has(path));
+  const shown = new Set<string>();
+  // Outer paths come first: a link in a visible folder is a student's work, and isn't followed.
+  for (const path of [home, ...named].filter(existsSync).sort((a, b) => a.length - b.length)) {
+    if (ancestors(path).some((each) => shown.has(each))) continue;
+    const real = resolvePath(path);
+    if (isFolder(real) && isShared(real)) {
+      const entries = readdirSync(real).map((entry) => join(real, entry));
+      for (const entry of entries.filter(isLibrary)) shown.add(entry);
+    } else if (isFolder(real) || !isLink(path) || !own.includes(path)) shown.add(path);
   }
-
-  /** Returns the entries of a shared folder that may be a library or the student's own. */
-  #listShared(
-    folder: string,
-    line: Line,
-    home: string,
-    team: ReadonlySet<string>,
-    hasClassmate: (path: string) => boolean,
-  ): string[] {
-    const classmates = this.#lines.filter(({ name }) => !team.has(name));
-    const mayHaveLibraries = !this.#general.has(folder) && folder !== dirname(home);
-    const isPrivate = (path: string) => existsSync(path) && (statSync(path).mode & 0o044) === 0;
-    const hidesPrivate = !isPrivate(this.#findAnchor(line));
-    return readdirSync(folder).filter((entry) => !COLLECTION.test(entry))
-      .map((entry) => join(folder, entry))
-      .filter((path) =>
-        !hasClassmate(path) && !hasClassmate(stemOf(path)) && !this.#teachers.includes(path) &&
-        !classmates.some(({ name }) => isNamedAfter(path, name)) &&
-        !isLink(path) && !(hidesPrivate && isPrivate(path)) &&
-        (!isFolder(path) || mayHaveLibraries && !this.#isShared(path, hasClassmate))
-      );
-  }
+  const visible = [...new Set([...shown].map(resolvePath))];
+  const needed = new Set([classFolder, ...visible].flatMap(ancestors));
+  return { visible, hidden: teachers.filter((path) => !needed.has(path)) };
 }
 
 function describeAbsence(
@@ -244,11 +189,16 @@ function ancestors(path: string): string[] {
   return dirname(path) === path ? [path] : [...ancestors(dirname(path)), path];
 }
 
-/** Returns a path without its extension. It ends with a dot, so that it isn't a folder's path. */
+/** Returns what a source's path has in common with a compiler's output, such as `Ben$1.class`. */
 function stemOf(path: string): string {
   return join(dirname(path), `${parse(path).name.replace(/\$.*/s, "")}.`);
 }
 
 function isLink(path: string): boolean {
   return lstatSync(path).isSymbolicLink();
+}
+
+/** Whether only its owner may read a file. */
+function isPrivate(path: string): boolean {
+  return existsSync(path) && (statSync(path).mode & 0o044) === 0;
 }

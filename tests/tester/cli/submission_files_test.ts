@@ -109,6 +109,10 @@ test("a line's folder is its submission, unless the class shares it", async () =
   const shared = `${header}a,all,sh 1/node.py\nb,all,sh 2/node.py`;
   assert.deepEqual(await findVisible(files, shared), ["all/1", "all/2"]);
   assert.deepEqual(await findVisible(files, `${header}ada,all,sh ada/node.py`), ["all/ada"]);
+  const team = `${header}a,all/1,sh src/main.py\nb,all/1,sh src/main.py`;
+  assert.deepEqual(await findVisible(files, team), ["all/1", "all/1"]);
+  const role = "ada . --role 'peer=sh all/ada/node.py'";
+  assert.deepEqual(await findVisible(files, role, CHAT), ["all/ada"]);
 });
 
 test("in a shared folder, a program sees neither its classmates' files nor the results", async () => {
@@ -128,7 +132,7 @@ test("in a shared folder, a program sees neither its classmates' files nor the r
   assert.equal(ada.visible, "ada.py ada2.py lib node.py");
   assert.equal(ben.visible, "ben_util.py lib node.py s2$1.class s2.o s2.py");
   assert.equal(cem.visible, "cem");
-  assert.equal(cem.hidden, "ada.py ada2.py class.txt new pages s2.py");
+  assert.equal(cem.hidden, "class.txt new pages");
 });
 
 test("the examples' programs see the modules that they import", async () => {
@@ -229,7 +233,8 @@ test("arguments and files that the command builds aren't missing programs", asyn
       "sh -c 'echo 1 > built.py; sh built.py'",
       "env python3 -m http.server out.py",
       "env java -cp build:. Node",
-      "cat",
+      "cat /dev/stdin",
+      "./peer{index}",
     ]
   ) assert.equal((await findFiles(["node.py"], `ada ${form}`))[0].absence, null, form);
 });
