@@ -115,10 +115,10 @@ function isKnown(
   outcome: CheckOutcome,
   earlier: readonly CheckOutcome[],
 ): boolean {
-  const { kind, program, words } = mismatch;
+  const { kind, words } = mismatch;
   if (kind === "stalled") return outcome.earlierStall !== undefined;
   const alike = earlier.flatMap(({ mismatches }) => mismatches)
-    .filter((each) => each.kind === kind && each.program === program);
+    .filter((each) => each.kind === kind);
   return kind === "missing" && words.every((word) => alike.some((m) => m.words.includes(word)));
 }
 

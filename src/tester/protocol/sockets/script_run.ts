@@ -89,8 +89,8 @@ const WATCH_SHARE = 1 / 3;
 
 /**
  * A program may print a line when it arrives, and again when it is delivered. So logs that differ in
- * their order are final only after this time without a packet or any growth. A check that has
- * already failed then stops waiting for words, too.
+ * their order are final only after this time without a packet or any growth. The same goes for words
+ * that were missed before, and for those of a check that has already failed.
  */
 const IDLE_MS = 5000;
 
@@ -126,7 +126,6 @@ export class ScriptRun {
   #now: Millis = 0;
   #packetCount = 0;
   #lastPacketAt: Millis = -Infinity;
-  #lastRunnableAt: Millis = -Infinity;
   /** From when the next check's timeout counts. Failed checks in a row share one. */
   #expectedSince: Millis = 0;
 
@@ -142,7 +141,6 @@ export class ScriptRun {
     const packetCount = this.#programs.countPackets();
     if (packetCount !== this.#packetCount) this.#lastPacketAt = now;
     this.#packetCount = packetCount;
-    if (this.#programs.isAnyRunnable()) this.#lastRunnableAt = now;
     if (this.#remainingSteps.next().done) this.endedAt = now;
     this.deadline = this.endedAt === Infinity ? now + POLL_INTERVAL_MS : Infinity;
   }
@@ -175,7 +173,7 @@ export class ScriptRun {
           });
           break;
         case "check":
-          yield* this.#check(step, index);
+          yield* this.#check(step, index, steps[index + 1]);
           if (this.#isDecided(steps.slice(index + 1))) return;
           break;
       }
@@ -232,7 +230,7 @@ export class ScriptRun {
     yield* this.#settle();
   }
 
-  *#check(check: CheckStep, step: number): Waiting {
+  *#check(check: CheckStep, step: number, next?: Step): Waiting {
     const earlierStderr = new Map(check.programs.map((id) => [id, this.#programs.stderrTail(id)]));
     const startedAt = this.#now;
     const earlierStall = this.outcomes.flatMap(({ mismatches }) => mismatches)
@@ -241,7 +239,7 @@ export class ScriptRun {
     const isPointless = (check.grows === false || check.grows === "once") &&
       (earlierStall !== undefined || this.#failedChecks.has(check.name));
     if (check.grows !== "once") this.#firstGrown = undefined;
-    const mismatches = isPointless ? [] : yield* this.#awaitCondition(check);
+    const mismatches = isPointless ? [] : yield* this.#awaitCondition(check, next);
     this.#baseline = undefined;
     const diagnostic = this.#diagnoseEmptyLogs(check, mismatches, earlierStderr) ??
       this.#diagnoseSilence(mismatches);
@@ -299,10 +297,10 @@ export class ScriptRun {
     };
   }
 
-  #awaitCondition(check: CheckStep): Waiting<Mismatch[]> {
+  #awaitCondition(check: CheckStep, next?: Step): Waiting<Mismatch[]> {
     if (check.closedPort !== null) return this.#awaitClosedPort(check.programs, check.closedPort);
     if (check.stopsSending !== null) return this.#awaitSilence(check.programs, check.stopsSending);
-    if (check.grows === null) return this.#awaitWords(check);
+    if (check.grows === null) return this.#awaitWords(check, next);
     if (check.grows === "once") return this.#watchGrowth(check);
     return check.grows ? this.#awaitGrowth(check) : this.#awaitPause(check);
   }
@@ -335,19 +333,25 @@ export class ScriptRun {
     return [];
   }
 
-  *#awaitWords(check: CheckStep): Waiting<Mismatch[]> {
+  *#awaitWords(check: CheckStep, next?: Step): Waiting<Mismatch[]> {
     const findAll = (): Mismatch[] =>
       findMismatches(check, this.#read(check))
         .filter(({ kind, program }) => kind !== "missing" || !this.#hasLeft(program));
     const activeAt = (): Millis => Math.max(this.#expectedSince, this.#lastPacketAt, this.#programs.lastGrowthAt());
     const isActive = (): boolean => this.#now - activeAt() < IDLE_MS;
-    const hasFailed = this.#failedChecks.has(check.name);
-    const mayResolve = ({ kind }: Mismatch): boolean =>
-      kind === "missing" ? !hasFailed || isActive() : kind === "sameOrder" && isActive();
+    const missed = this.outcomes.flatMap(({ mismatches }) => mismatches)
+      .flatMap(({ kind, words }) => kind === "missing" ? words : []);
+    const isAwaited = (word: string): boolean =>
+      !this.#failedChecks.has(check.name) && !missed.includes(word);
+    const mayResolve = ({ kind, words }: Mismatch): boolean =>
+      kind === "missing" ? words.some(isAwaited) || isActive() : kind === "sameOrder" && isActive();
     const isDecided = (): boolean => !findAll().some(mayResolve);
     const deadline = this.#expectedSince + this.#rules.timeoutMs;
-    // If the words had to be waited for, a duplicate may be right behind them.
-    if (!isDecided() && (yield* this.#until(isDecided, deadline))) yield* this.#settle();
+    const hasWaited = !isDecided() && (yield* this.#until(isDecided, deadline));
+    // A duplicate may be right behind the words. But a line with an interval replies to them at once.
+    const isReplyDue = next?.kind === "type" && !next.awaitsQuiet &&
+      [check.once, check.inOrder, check.sameOrder, check.lacks].flat().length === 0;
+    if (hasWaited && !isReplyDue) yield* this.#settle();
     return findAll().filter(({ kind }) => kind !== "missing" || !check.mayLack);
   }
 
@@ -393,8 +397,11 @@ export class ScriptRun {
   *#settle(): Waiting {
     const delayMs = this.#rules.delayMs + this.#extraDelayMs;
     const startedAt = this.#now;
-    const activeAt = (): Millis => Math.max(startedAt, this.#lastPacketAt, this.#lastRunnableAt);
-    const isQuiet = (): boolean => this.#now - activeAt() >= QUIET_MS + 2 * delayMs;
+    let runnableAt = startedAt;
+    const isQuiet = (): boolean => {
+      if (this.#programs.isAnyRunnable()) runnableAt = this.#now;
+      return this.#now - Math.max(runnableAt, this.#lastPacketAt) >= QUIET_MS + 2 * delayMs;
+    };
     yield* this.#until(isQuiet, startedAt + MAX_SETTLING_MS + MAX_SETTLING_DELAYS * delayMs);
   }
 

@@ -256,6 +256,20 @@ Deno.test("different orders are final once the programs are quiet, and may heal 
   assert.deepEqual(resultOf(deliverLate), ["9550"]);
 });
 
+Deno.test("a line with an interval is typed as soon as the words before it are there", () => {
+  const typedAfter = (condition, options) => {
+    const { until, programs, typed } = scene([
+      { check: "x", host: "p0", [condition]: ["a"] },
+      { host: "p0", type: "b", ...options },
+    ]);
+    until(Infinity, (now) => programs.logs[0] = now < 1000 ? "" : "a");
+    return parseInt(typed()[0]);
+  };
+  assert.equal(typedAfter("has", { interval: "0s" }), 1000);
+  assert.equal(typedAfter("once", { interval: "0s" }), 1550);
+  assert.equal(typedAfter("has", {}), 1550);
+});
+
 Deno.test("with mayLack, only the order of the words that have arrived counts", () => {
   const resultOf = (log) => {
     const check = { check: "x", host: "p", sameOrder: ["a", "b", "c"], mayLack: true };
