@@ -1,4 +1,7 @@
-"""Gossip between neighbors: `gossip.py NAME MACHINES [TRAIT...]`."""
+"""Gossip between neighbors: `gossip.py NAME MACHINES [TRAIT...]`.
+
+It uses UDP, or with "tcp" a connection for each message.
+"""
 
 import queue
 import random
@@ -11,16 +14,34 @@ me, machines, *traits = sys.argv[1:]
 with open(machines) as lines:
     entries = [line.replace(":", " ").split() for line in lines]
 peers = {name: (host, int(port)) for name, host, port in entries}
-sock = socket.socket(type=socket.SOCK_DGRAM)
-sock.bind(("", peers[me][1]))
+if "tcp" in traits:
+    sock = socket.create_server(("", peers[me][1]))
+else:
+    sock = socket.socket(type=socket.SOCK_DGRAM)
+    sock.bind(("", peers[me][1]))
 neighbors = set(peers) if "tells-everybody" in traits else set()
 known = set()
+rounds = {}
+has_stopped = False
+STOP_CHANCE = 1 // 5 if "integer-division" in traits else 1 / 5
 backlog = queue.Queue()
 replies = queue.Queue()
 
 
 def send(name, kind, word):
-    sock.sendto(f"{kind} {me} {word}".encode(), peers[name])
+    data = f"{kind} {me} {word}".encode()
+    if "tcp" not in traits:
+        sock.sendto(data, peers[name])
+        return
+    with socket.create_connection(peers[name]) as connection:
+        connection.sendall(data)
+
+
+def receive():
+    if "tcp" not in traits:
+        return sock.recv(999).decode().split()
+    with sock.accept()[0] as connection:
+        return connection.recv(999).decode().split()
 
 
 def push(word):
@@ -30,6 +51,8 @@ def push(word):
 def spread(word, source=None):
     known.add(word)
     print(word)
+    if has_stopped:
+        return
     if {"stops-by-chance", "random-walk", "pushes-once"} & set(traits):
         push(word)
     elif "one-at-a-time" in traits:
@@ -44,14 +67,16 @@ def push_in_rounds():
         time.sleep(1)
         for name in random.sample(list(neighbors), min(1, len(neighbors))):
             for word in list(known):
-                send(name, "word", word)
+                rounds[word] = rounds.get(word, 0) + 1
+                if rounds[word] <= 20 or "forever" in traits:
+                    send(name, "word", word)
 
 
 def push_backlog():
     while word := backlog.get():
         push(word)
         time.sleep(1)
-        while replies.get() == "new" or random.random() >= 1 / 5:
+        while replies.get() == "new" or random.random() >= STOP_CHANCE:
             push(word)
             time.sleep(1)
 
@@ -84,7 +109,7 @@ threading.Thread(target=read_commands, daemon=True).start()
 threading.Thread(target=push_in_rounds, daemon=True).start()
 threading.Thread(target=push_backlog, daemon=True).start()
 while True:
-    kind, source, word = sock.recv(999).decode().split()
+    kind, source, word = receive()
     if kind == "link":
         if "one-way" not in traits:
             neighbors.add(source)
@@ -93,11 +118,13 @@ while True:
             send(source, "old" if word in known else "new", word)
         if "one-hop" in traits:
             print(word)
-        elif word not in known or "never-stops" in traits:
+        elif word not in known or "forgets" in traits:
             spread(word, source)
-        elif "random-walk" in traits and random.random() >= 1 / 5:
+        elif "stops-for-good" in traits:
+            has_stopped = True
+        elif "random-walk" in traits and random.random() >= STOP_CHANCE:
             push(word)
     elif "one-at-a-time" in traits:
         replies.put(kind)
-    elif kind == "new" or random.random() >= 1 / 5:
+    elif kind == "new" or random.random() >= STOP_CHANCE:
         push(word)

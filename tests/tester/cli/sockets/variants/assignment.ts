@@ -21,3 +21,12 @@ export interface Assignment {
   /** By the traits that its program in `solutions` gets as arguments. */
   variants: Record<string, Variant>;
 }
+
+/** The rows of the table of textbook mistakes, over UDP and over TCP. CI runs each of them. */
+export function overBothTransports(rows: Record<string, Variant>): Record<string, Variant> {
+  return Object.fromEntries(
+    Object.entries(rows).flatMap(([traits, variant]) =>
+      [traits, `tcp ${traits}`.trim()].map((key) => [key, { ...variant, isInCi: true }])
+    ),
+  );
+}

@@ -1,21 +1,31 @@
-import type { Assignment } from "./assignment.ts";
+import { type Assignment, overBothTransports } from "./assignment.ts";
 
 export const GOSSIP: Assignment = {
   roles: { peer: "{name} {machines}" },
-  checks: ["reaches the other end", "spreads up to a stopped node", "doesn't pass a stopped node"],
+  checks: [
+    "reaches the other end",
+    "gossip stops",
+    "spreads up to a stopped node",
+    "doesn't pass a stopped node",
+  ],
   variants: {
-    "": { isInCi: true },
-    "stops-by-chance": {},
+    ...overBothTransports({
+      "stops-by-chance": {},
+      "one-hop": { fails: ["reaches the other end"] },
+      "one-way": { fails: ["reaches the other end"] },
+      "only-tells": { fails: ["spreads up to a stopped node"] },
+      "tells-everybody": { fails: ["doesn't pass a stopped node"] },
+      "forgets": { fails: ["gossip stops"] },
+      "stops-by-chance integer-division": { fails: ["gossip stops"] },
+      "rounds forever": { fails: ["gossip stops"] },
+    }),
+    "": {},
     "random-walk": {},
     "rounds": {},
     "one-at-a-time": {},
-    "one-hop": { fails: ["reaches the other end"] },
-    "one-way": { fails: ["reaches the other end"], isInCi: true },
-    "only-tells": { fails: ["spreads up to a stopped node"] },
-    "one-word": { fails: ["spreads up to a stopped node"], isInCi: true },
-    "tells-everybody": { fails: ["doesn't pass a stopped node"], isInCi: true },
-    "pushes-once": { unchecked: /every word arrives/ },
-    "never-stops": { unchecked: /gossip stops/ },
+    "one-word": { fails: ["spreads up to a stopped node"] },
+    "stops-for-good": { fails: ["spreads up to a stopped node"] },
+    "pushes-once": { unchecked: /probability/ },
     "draws": { inconclusive: /kept growing.*--assignment random-gossip/, isInCi: true },
     "other-commands": { inconclusive: /caused no packet/ },
   },

@@ -1,14 +1,19 @@
-import type { Assignment } from "./assignment.ts";
+import { type Assignment, overBothTransports } from "./assignment.ts";
 
 export const RANDOM_GOSSIP: Assignment = {
   roles: { peer: "{name} {machines}" },
-  checks: ["reaches the other end", "only along links"],
+  checks: ["reaches the other end", "only along links", "gossip stops"],
   variants: {
-    "draws": { isInCi: true },
-    "draws stops-by-chance": {},
-    "draws rounds": {},
+    ...overBothTransports({
+      "draws stops-by-chance": {},
+      "draws one-hop": { fails: ["reaches the other end"] },
+      "draws one-way": { fails: ["reaches the other end"] },
+      "draws only-tells": { fails: ["reaches the other end"] },
+      "draws tells-everybody": { fails: ["only along links", "gossip stops"] },
+      "draws stops-by-chance integer-division": { fails: ["gossip stops"] },
+      "draws rounds forever": { fails: ["gossip stops"] },
+    }),
+    "draws": {},
     "draws rarely stops-by-chance": {},
-    "draws one-hop": { fails: ["reaches the other end"], isInCi: true },
-    "draws tells-everybody": { fails: ["only along links"], isInCi: true },
   },
 };
