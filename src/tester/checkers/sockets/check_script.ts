@@ -10,7 +10,12 @@ import type { Millis } from "../../../base/process.ts";
 import { CHECK_PREFIX } from "../../../base/property_title.ts";
 import { displayEntry, quoteEntry } from "../../../history/entry_text.ts";
 import type { Finding } from "../../history/run_history.ts";
-import type { CheckOutcome, CheckStep, Mismatch, ProgramText } from "../../history/sockets/socket_history.ts";
+import type {
+  CheckOutcome,
+  CheckStep,
+  Mismatch,
+  ProgramText,
+} from "../../history/sockets/socket_history.ts";
 import { createFinding, inconclusiveFinding } from "../finding.ts";
 import type { LoggedRun } from "./host_logs.ts";
 import { explainCauses, joinHints } from "./socket_advice.ts";
@@ -51,7 +56,7 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
   const mismatch = outcome.mismatches.find((each) => !isKnown(each, outcome, earlier));
   if (mismatch === undefined) {
     // A log that has stalled before would stop growing without any cause.
-    const stall = step.grows === false || step.grows === "once" ? outcome.earlierStall : undefined;
+    const stall = step.grows === null || step.grows === true ? undefined : outcome.earlierStall;
     const obstacle = outcome.mismatches[0] ?? stall;
     if (obstacle === undefined) return createFinding(property, null);
     return cantCheck(describeMismatch(run, step, obstacle));
@@ -104,7 +109,7 @@ function chooseHint(
   if (kind === "open") return PORT_ADVICE;
   if (kind === "resent") return RESENT_ADVICE;
   if (kind === "missing" || kind === "stalled") return TIMEOUT_ADVICE;
-  if (kind === "grewToo") return GROWTH_ADVICE;
+  if (kind === "grewToo" || kind === "doubled") return GROWTH_ADVICE;
   const isPrinted = hosts[programs[program]!.host]!.log?.lineTimes;
   return isPrinted && claims.pattern === undefined ? PATTERN_ADVICE : null;
 }
@@ -137,7 +142,8 @@ function describeExpectation(step: CheckStep): string {
   if (stopsSending !== null) return `no more packets with ${quoteEntry(stopsSending)}`;
   if (closedPort !== null) return `nothing listening on port ${closedPort}`;
   if (grows === "once") return "no more output, since another log has grown";
-  if (grows !== null) return grows ? "more output" : "no more output";
+  if (grows === "alike") return "about as much output as the first time";
+  if (grows !== null) return grows === true ? "more output" : "no more output";
   return [
     has.length > 0 && listWords(has),
     once.length > 0 && `${listWords(once)} exactly once`,
@@ -159,6 +165,7 @@ function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): 
     stalled: "didn't grow",
     growing: "kept growing",
     grewToo: `grew after ${nameSubject(run, step, other)} had, but only one of them may`,
+    doubled: "gained each line at least twice as often as the first time",
     open: "stayed open",
     resent: `kept sending ${listWords(words)}`,
   };
@@ -181,7 +188,9 @@ function listSteps(run: LoggedRun, outcome: CheckOutcome, mismatch: Mismatch): s
     }
     if (step.kind === "delay") {
       const [from, to] = [step.from, step.to].map((ids) => ids.map((id) => programs[id]!.label));
-      return `(extra delay from ${from!.join(", ")} to ${to!.join(", ")}: ${step.delayMs / 1000} s)`;
+      return `(extra delay from ${from!.join(", ")} to ${to!.join(", ")}: ${
+        step.delayMs / 1000
+      } s)`;
     }
     if (step.kind === "stop") return step.programs.map((id) => `(stop ${programs[id]!.label})`);
     return (typedByStep.get(index) ?? []).map(({ program, text, wasRead }, i) =>

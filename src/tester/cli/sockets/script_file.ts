@@ -99,7 +99,14 @@ class StepParser {
   }
 
   #parseCheck(value: JsonValue): CheckStep {
-    const fields = value.object(["check", "host"], ["of", "grows", "closedPort", "stopsSending", "mayLack", ...WORD_KEYS]);
+    const fields = value.object(["check", "host"], [
+      "of",
+      "grows",
+      "closedPort",
+      "stopsSending",
+      "mayLack",
+      ...WORD_KEYS,
+    ]);
     const check: Omit<CheckStep, "required"> = {
       kind: "check",
       name: parseCheckName(fields.check),
@@ -193,10 +200,11 @@ function parseCheckName(value: JsonValue): string {
   throw value.expected(`a name of up to ${plural(MAX_NAME_LENGTH, "printable character")}`);
 }
 
-function parseGrowth(value: JsonValue): boolean | "once" {
+function parseGrowth(value: JsonValue): CheckStep["grows"] {
   if (value.type === "Boolean") return value.boolean();
-  if (value.type === "String" && value.string() === "once") return "once";
-  throw value.expected('true, false or "once"');
+  const name = value.type === "String" && value.string();
+  if (name === "pauses" || name === "once" || name === "alike") return name;
+  throw value.expected('true, false, "pauses", "once" or "alike"');
 }
 
 function parseSource(value: JsonValue | undefined): CheckStep["source"] {

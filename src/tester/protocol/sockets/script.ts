@@ -48,10 +48,11 @@ export interface CheckStep {
   readonly programs: readonly number[];
   readonly source: TextSource;
   /**
-   * Whether each text must grow, or all must stop growing. Of consecutive checks with "once",
-   * at most one may see a text grow. Null for another condition.
+   * Whether each text must grow, or all must stop growing, which "pauses" watches for less long. Of
+   * consecutive checks with "once", at most one may see a text grow. With "alike", a text must not
+   * gain twice the lines that it did at the first such check. Null for another condition.
    */
-  readonly grows: boolean | "once" | null;
+  readonly grows: boolean | "pauses" | "once" | "alike" | null;
   /** The port that must be closed on each program's host. Null for another condition. */
   readonly closedPort: number | null;
   /** The word that must disappear from the programs' packets. Null for another condition. */
@@ -83,6 +84,7 @@ export interface Mismatch extends ProgramText {
     | "stalled"
     | "growing"
     | "grewToo"
+    | "doubled"
     | "open"
     | "resent";
   /** The words concerned. For an order, they are two, in the order of this text. */
@@ -140,6 +142,18 @@ export function findMismatches(check: CheckStep, texts: readonly ProgramText[]):
     );
   });
   return mismatches.sort((a, b) => Number(a.kind === "missing") - Number(b.kind === "missing"));
+}
+
+/**
+ * Whether `later` has only lines of `first`, and each at least twice as often. Numbers are ignored.
+ * Lines that come at random don't suffice, as long as there is one regular line.
+ */
+export function isDoubled(first: string, later: string): boolean {
+  const [firstLines, laterLines] = [first, later].map((text) =>
+    Map.groupBy(text.match(/\S.*/g) ?? [], (line) => line.replace(/\d+/g, "0"))
+  );
+  return laterLines!.size > 0 && laterLines!.entries()
+    .every(([line, { length }]) => length >= 2 * (firstLines!.get(line)?.length ?? Infinity));
 }
 
 /** Sorts words by their positions, and leaves out those that have none. */

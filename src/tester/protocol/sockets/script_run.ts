@@ -14,6 +14,7 @@ import {
   type CheckOutcome,
   type CheckStep,
   findMismatches,
+  isDoubled,
   type Mismatch,
   type NetworkRequest,
   type ProgramText,
@@ -84,7 +85,7 @@ const QUIET_MS = 500;
 const MAX_SETTLING_MS = 1200;
 const MAX_SETTLING_DELAYS = 8;
 
-/** A step with `grows: "once"` watches for this share of the timeout, which covers a round. */
+/** "once" and "pauses" watch for this share of the timeout, which covers a round of a ring. */
 const WATCH_SHARE = 1 / 3;
 
 /**
@@ -115,8 +116,10 @@ export class ScriptRun {
   readonly #readers = new Set<number>();
   /** The programs that have been typed a line after which they may exit. */
   readonly #leavers = new Set<number>();
-  /** If the next check has `grows: "once"`, its texts before the last line was typed. */
-  #baseline: ProgramText[] | undefined;
+  /** For the checks that look back, their texts before the last line was typed. */
+  readonly #baselines = new Map<CheckStep, ProgramText[]>();
+  /** What each program's text had gained at its first check with `grows: "alike"`. */
+  readonly #firstGains = new Map<number, string>();
   /** The program whose text has grown in the current series of checks with `grows: "once"`. */
   #firstGrown: ProgramText | undefined;
   /** The names of the checks that have failed. */
@@ -154,7 +157,7 @@ export class ScriptRun {
           yield* this.#type(
             step,
             index,
-            steps.find((next, i) => i > index && next.kind === "check"),
+            steps.slice(index).filter((next) => next.kind === "check"),
           );
           break;
         case "wait":
@@ -195,10 +198,11 @@ export class ScriptRun {
     return this.#leavers.has(program) && this.#programs.hasExited(program);
   }
 
-  *#type({ lines, awaitsQuiet, mayExit }: TypeStep, step: number, nextCheck?: Step): Waiting {
-    const isWatched = nextCheck?.kind === "check" && nextCheck.grows === "once";
+  *#type({ lines, awaitsQuiet, mayExit }: TypeStep, step: number, checks: CheckStep[]): Waiting {
+    const isWatched = checks[0]?.grows === "once";
     // On a busy machine, a line may have had its effect by the time that the check begins.
-    if (isWatched) this.#baseline = this.#read(nextCheck);
+    const watchers = checks.filter(({ grows }, i) => grows === "alike" || isWatched && i === 0);
+    for (const check of watchers) this.#baselines.set(check, this.#read(check));
     const timeoutMs = this.#rules.timeoutMs * (isWatched ? WATCH_SHARE : 1);
     const hasRead = (program: number): boolean => !this.#programs.hasUnreadInput(program);
     const hasExited = (program: number): boolean => this.#programs.hasExited(program);
@@ -236,11 +240,10 @@ export class ScriptRun {
     const earlierStall = this.outcomes.flatMap(({ mismatches }) => mismatches)
       .find(({ kind, program }) => kind === "stalled" && check.programs.includes(program));
     // A pause takes long, and would prove nothing after a stall, or if the check has failed.
-    const isPointless = (check.grows === false || check.grows === "once") &&
+    const isPointless = check.grows !== null && check.grows !== true &&
       (earlierStall !== undefined || this.#failedChecks.has(check.name));
     if (check.grows !== "once") this.#firstGrown = undefined;
     const mismatches = isPointless ? [] : yield* this.#awaitCondition(check, next);
-    this.#baseline = undefined;
     const diagnostic = this.#diagnoseEmptyLogs(check, mismatches, earlierStderr) ??
       this.#diagnoseSilence(mismatches);
     if (diagnostic !== null) {
@@ -302,7 +305,8 @@ export class ScriptRun {
     if (check.stopsSending !== null) return this.#awaitSilence(check.programs, check.stopsSending);
     if (check.grows === null) return this.#awaitWords(check, next);
     if (check.grows === "once") return this.#watchGrowth(check);
-    return check.grows ? this.#awaitGrowth(check) : this.#awaitPause(check);
+    if (check.grows === "alike") return this.#compareGrowth(check);
+    return check.grows === true ? this.#awaitGrowth(check) : this.#awaitPause(check);
   }
 
   *#awaitClosedPort(programs: readonly number[], port: number): Waiting<Mismatch[]> {
@@ -337,7 +341,8 @@ export class ScriptRun {
     const findAll = (): Mismatch[] =>
       findMismatches(check, this.#read(check))
         .filter(({ kind, program }) => kind !== "missing" || !this.#hasLeft(program));
-    const activeAt = (): Millis => Math.max(this.#expectedSince, this.#lastPacketAt, this.#programs.lastGrowthAt());
+    const activeAt = (): Millis =>
+      Math.max(this.#expectedSince, this.#lastPacketAt, this.#programs.lastGrowthAt());
     const isActive = (): boolean => this.#now - activeAt() < IDLE_MS;
     const missed = this.outcomes.flatMap(({ mismatches }) => mismatches)
       .flatMap(({ kind, words }) => kind === "missing" ? words : []);
@@ -365,7 +370,7 @@ export class ScriptRun {
 
   /** Growth that comes too late goes unnoticed, so no timing can make this step fail. */
   *#watchGrowth(check: CheckStep): Waiting<Mismatch[]> {
-    const before = this.#baseline ?? this.#read(check);
+    const before = this.#baselines.get(check) ?? this.#read(check);
     const findGrown = (): ProgramText[] => this.#findGrown(check, before);
     const deadline = this.#now + WATCH_SHARE * this.#rules.timeoutMs;
     if (!(yield* this.#until(() => findGrown().length > 0, deadline))) return [];
@@ -377,14 +382,25 @@ export class ScriptRun {
     return [];
   }
 
+  // deno-lint-ignore require-yield
+  *#compareGrowth(check: CheckStep): Waiting<Mismatch[]> {
+    const before = this.#baselines.get(check);
+    return this.#read(check).flatMap(({ program, text }, i): Mismatch[] => {
+      const gain = text.slice(before?.[i]?.text.length);
+      const firstGain = this.#firstGains.getOrInsert(program, gain);
+      return isDoubled(firstGain, gain) ? [{ program, text, kind: "doubled", words: [] }] : [];
+    });
+  }
+
   /** Within the timeout, the texts must begin a pause that lasts as long as growth may take. */
   *#awaitPause(check: CheckStep): Waiting<Mismatch[]> {
     const { timeoutMs } = this.#rules;
     const lastGrowthAllowedAt = this.#now + timeoutMs;
+    const pauseMs = timeoutMs * (check.grows === "pauses" ? WATCH_SHARE : 1);
     for (;;) {
       const before = this.#read(check);
       const findGrown = (): ProgramText[] => this.#findGrown(check, before);
-      if (!(yield* this.#until(() => findGrown().length > 0, this.#now + timeoutMs))) return [];
+      if (!(yield* this.#until(() => findGrown().length > 0, this.#now + pauseMs))) return [];
       if (this.#now <= lastGrowthAllowedAt) continue;
       return findGrown().map((each) => ({ ...each, kind: "growing", words: [] }));
     }

@@ -193,7 +193,7 @@ Deno.test("an error in a script is refused, with its line", () => {
     [{ host: "p0", delay: 3 }, /a duration/],
     [{ ...check, closedPort: 0 }, /from 1 to/],
     [{ ...check, closedPort: 7, has: ["a"] }, /a check needs either/],
-    [{ ...check, grows: "twice" }, /true, false or "once"/],
+    [{ ...check, grows: "twice" }, /true, false, "pauses", "once" or "alike"/],
     [{ host: "p0", type: "a", mayExit: "yes" }, /true or false/],
     [{ wait: 2 }, /a duration such as/],
     [{ wait: "2" }, /unit|duration/],

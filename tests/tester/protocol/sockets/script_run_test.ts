@@ -220,6 +220,35 @@ Deno.test("of the steps that may see growth once, the second that does fails", (
   assert.deepEqual(outcomesOf(0, 1), ["550", "550 grewToo 1"]);
 });
 
+Deno.test("a short pause lasts for a third of the timeout, and may begin as late", () => {
+  const outcomeOf = (lastGrowthAt) => {
+    const { until, programs, outcomes } = scene([{ check: "x", host: "p", grows: "pauses" }]);
+    until(Infinity, (now) => programs.logs[0] = "x".repeat(Math.min(now, lastGrowthAt)));
+    return outcomes()[0];
+  };
+  assert.equal(outcomeOf(2000), "2500");
+  assert.equal(outcomeOf(Infinity), "2100 growing 0");
+});
+
+Deno.test("a log that must grow alike may not gain each of its lines twice as often", () => {
+  const isDoubled = (...answers) => {
+    const { until, programs, outcomes } = scene(answers.flatMap(() => [
+      { host: "p0", type: "go", interval: "0s" },
+      { check: "x", host: "p0", grows: "alike" },
+    ]));
+    programs.logs[0] = "Token ring\n";
+    programs.onLine = () => programs.logs[0] += answers.shift().replaceAll(",", "\n");
+    until();
+    return outcomes().at(-1)!.endsWith("doubled 0");
+  };
+  assert.ok(isDoubled("Token 9,", "Token 10,Token 10,"));
+  assert.ok(isDoubled("Connected,Got 1,Sent,", "", "Got 6,Got 0,Sent,Sent,"));
+  assert.ok(!isDoubled("Token 1,Token 2,", "Token 6,Token 7,"));
+  assert.ok(!isDoubled("Token 1,Job 1,", "Token 6,Job 2,Job 3,"));
+  assert.ok(!isDoubled("", "Token 6,Token 7,"));
+  assert.ok(!isDoubled("Token 1,", ""));
+});
+
 Deno.test("a pause isn't waited for in a log that has stalled", () => {
   const { until, outcomes } = scene(
     [true, false].map((grows) => ({ check: `${grows}`, host: "p0", grows })),
