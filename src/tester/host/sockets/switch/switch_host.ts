@@ -38,7 +38,11 @@ export class SwitchHost {
   /** No waiting packet is older. This keeps links FIFO, even if the system's clock is set. */
   #minSentAt: Millis = 0;
 
-  constructor(settings: NetworkSettings, capture: CaptureFile | null, report: (sighting: Sighting) => void) {
+  constructor(
+    settings: NetworkSettings,
+    capture: CaptureFile | null,
+    report: (sighting: Sighting) => void,
+  ) {
     const { hosts, keepsFlights } = settings;
     const linkOf = (from: number, to: number): Link => createLink(settings, from, to);
     this.#socket = new PacketSocket(hosts.length);
