@@ -46,10 +46,15 @@ export function countPackets(pid: number | "thread-self"): Map<string, number> |
 
 /** Whether one of a process's threads is running, or is waiting for a processor or a disk. */
 export function isRunnable(pid: number): boolean {
-  return listFolder(`/proc/${pid}/task`).some((thread) => {
-    const stat = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/task/${thread}/stat`)) ?? "";
+  return listThreads(pid).some((thread) => {
+    const stat = tryToRead(() => Deno.readTextFileSync(`${thread}/stat`)) ?? "";
     return /\) [RD] [^)]*$/.test(stat);
   });
+}
+
+/** Returns the folders of a process's threads in /proc. */
+export function listThreads(pid: number): string[] {
+  return listFolder(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`);
 }
 
 /** Whether one of this user's processes has a file open. The path must have no symbolic links. */

@@ -17,6 +17,8 @@ export interface ProcessRow {
   /** The foreground process group of its terminal; 0 or less without a terminal. */
   readonly terminalGroup: number;
   readonly isZombie: boolean;
+  /** Whether it is on a processor or waiting for one. On Linux, only its main thread counts. */
+  readonly isRunnable: boolean;
   /** The resident set size, including shared memory; 0 if unavailable. */
   readonly residentBytes: number;
 }
@@ -142,6 +144,7 @@ export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
       group: Number(group),
       terminalGroup: Number(terminalGroup),
       isZombie: state === "Z",
+      isRunnable: state === "R",
       residentBytes: Number(resident) * (linePattern === PS_LINE ? 1024 : pageBytes),
     });
   }

@@ -14,7 +14,15 @@ import { testWith } from "../requirements.ts";
 /** A table of processes: number, parent, group and the group that has the terminal. */
 function tableOf(...rows: [number, number, number, number][]): ProcessTable {
   return new Map(rows.map(([pid, parent, group, terminalGroup]) => {
-    return [pid, { pid, parent, group, terminalGroup, isZombie: false, residentBytes: 0 }];
+    return [pid, {
+      pid,
+      parent,
+      group,
+      terminalGroup,
+      isZombie: false,
+      isRunnable: false,
+      residentBytes: 0,
+    }];
   }));
 }
 
@@ -47,16 +55,48 @@ Deno.test("names with brackets, spaces and line breaks don't confuse the reader 
     "7 (a) S 1) S 1 7 7 34816 9 4194304 1\n8 (b\n8 (c) Z 9 8) Z 7 7 7 0 -1 4194304 2\n",
   );
   assert.deepEqual([...table.values()], [
-    { pid: 7, parent: 1, group: 7, terminalGroup: 9, isZombie: false, residentBytes: 0 },
-    { pid: 8, parent: 7, group: 7, terminalGroup: -1, isZombie: true, residentBytes: 0 },
+    {
+      pid: 7,
+      parent: 1,
+      group: 7,
+      terminalGroup: 9,
+      isZombie: false,
+      isRunnable: false,
+      residentBytes: 0,
+    },
+    {
+      pid: 8,
+      parent: 7,
+      group: 7,
+      terminalGroup: -1,
+      isZombie: true,
+      isRunnable: false,
+      residentBytes: 0,
+    },
   ]);
 });
 
 Deno.test("the answer of ps is understood as well", () => {
   const table = parseProcesses("    1 Ss       0     1     0\n  412 Z+      1   400   400\n");
   assert.deepEqual([...table.values()], [
-    { pid: 1, parent: 0, group: 1, terminalGroup: 0, isZombie: false, residentBytes: 0 },
-    { pid: 412, parent: 1, group: 400, terminalGroup: 400, isZombie: true, residentBytes: 0 },
+    {
+      pid: 1,
+      parent: 0,
+      group: 1,
+      terminalGroup: 0,
+      isZombie: false,
+      isRunnable: false,
+      residentBytes: 0,
+    },
+    {
+      pid: 412,
+      parent: 1,
+      group: 400,
+      terminalGroup: 400,
+      isZombie: true,
+      isRunnable: false,
+      residentBytes: 0,
+    },
   ]);
 });
 

@@ -5,7 +5,9 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { CheckResult } from "../checkers/check_run.ts";
+import { isLimit } from "../checkers/limits.ts";
 import type { CheckedDeliveries } from "../checkers/multicast.ts";
+import type { Finding } from "../history/run_history.ts";
 import type { NodeLogs } from "../host/node_logs.ts";
 import type { RunResult, TranscriptListener } from "../host/test_run_host.ts";
 import type { TestRunStats } from "../report/run_summary.ts";
@@ -14,7 +16,7 @@ import type { SeededTest } from "./test_settings.ts";
 /** A valid test that is ready to run. */
 export interface Driver {
   readonly test: SeededTest;
-  /** How many seeds run in parallel. */
+  /** The most seeds that run in parallel. */
   readonly jobs: number;
   /** Whether a right run outweighs inconclusive ones. */
   readonly toleratesInconclusiveRuns: boolean;
@@ -46,6 +48,8 @@ export interface CheckedRun extends RunResult, Omit<CheckResult, "warnings"> {
   describeStats(stats: TestRunStats): string[];
   /** Returns what the delivery matrix shows; null if the run has none. */
   checkDeliveries(): CheckedDeliveries | null;
+  /** Whether a check of its script failed that a slow program can fail too. */
+  readonly hasTimedMismatch?: boolean;
   /** The fields that only this workload's `trial` event has. */
   readonly eventFields?: Readonly<Record<string, unknown>>;
 }
@@ -66,6 +70,14 @@ export interface RunWriter {
   saveHistory(chunks: Iterable<string>): Promise<void>;
   /** @param run Null if the run was stopped before its end. */
   saveVerdict(run: CheckedRun | null): Promise<void>;
+}
+
+/** Whether a run is wrong only for reasons that no delay can cause in a right program. */
+export function isSafetyViolation({ verdict, findings, hasTimedMismatch }: CheckedRun): boolean {
+  const isTimed = ({ property, mayResolve }: Finding): boolean =>
+    mayResolve || isLimit(property) || ["protocol", "availability"].includes(property);
+  return verdict === "wrong" && !hasTimedMismatch &&
+    !findings.some((each) => each.isPromised && each.outcome === "violated" && isTimed(each));
 }
 
 /**

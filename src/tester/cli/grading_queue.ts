@@ -1,9 +1,8 @@
 /** Decides when each test of a class runs. */
 
-import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { findInParallel } from "./checked_run.ts";
 import type { Grade } from "./grade_submission.ts";
 import type { Submission } from "./roster.ts";
+import { runUnderLoad } from "./run_under_load.ts";
 import type { TestOptions } from "./test_options.ts";
 
 export interface GradingQueue {
@@ -11,8 +10,12 @@ export interface GradingQueue {
   readonly pace: string;
   /** Grades every submission, and reports each final grade. An aborted test has none. */
   run(
-    grade: (submission: Submission, stop: AbortSignal) => Promise<Grade>,
-    onGraded: (submission: Submission, grade: Grade) => void,
+    grade: (
+      submission: Submission,
+      stop: AbortSignal,
+      onSpawn: (pid: number) => void,
+    ) => Promise<Grade>,
+    onGraded: (submission: Submission, grade: Grade & { readonly repeats: number }) => void,
     stop: AbortSignal,
   ): Promise<void>;
 }
@@ -21,29 +24,24 @@ export interface GradingQueue {
 export async function openGradingQueue(
   submissions: readonly Submission[],
   options: TestOptions,
-  terminal: Terminal,
+  _terminal?: unknown,
 ): Promise<GradingQueue> {
-  const jobs = await prepareMachine(submissions, options, terminal);
-  return {
-    pace: `${jobs} at a time`,
-    async run(grade, onGraded, stop) {
-      await findInParallel(submissions, jobs, stop, async (submission, stop) => {
-        const result = await grade(submission, stop);
-        if (!stop.aborted) onGraded(submission, result);
-        return null;
-      });
-    },
-  };
-}
-
-/** Checks that this machine can run the tests, and returns how many it runs in parallel. */
-async function prepareMachine(
-  submissions: readonly Submission[],
-  options: TestOptions,
-  terminal: Terminal,
-): Promise<number> {
   const socketTests = submissions.filter(({ test }) => test.workload === "sockets");
-  if (socketTests.length === 0) return options.jobs ?? navigator.hardwareConcurrency;
-  const { prepareGrading } = await import("./sockets/socket_driver.ts");
-  return await prepareGrading(socketTests, options, terminal);
+  if (socketTests.length > 0) {
+    await (await import("./sockets/socket_driver.ts")).prepareGrading(socketTests, options);
+  }
+  const { jobs: maxJobs = Infinity } = options;
+  // Socket programs rely on sleeps while they start, so they start one after the other.
+  const minJobs = socketTests.length > 0 ? 1 : navigator.hardwareConcurrency;
+  return {
+    pace: `${maxJobs < Infinity ? `up to ${maxJobs}` : "as many"} at a time as the load allows`,
+    run: (grade, onGraded, stop) =>
+      runUnderLoad(
+        submissions,
+        { minJobs, maxJobs },
+        grade,
+        (submission, result, repeats) => onGraded(submission, { ...result, repeats }),
+        stop,
+      ),
+  };
 }

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeFileError, writeChunks } from "../../os/files.ts";
+import { tryToRead } from "../../os/open_files.ts";
 import { makeOutputFolder } from "../../report/cli/write_report.ts";
 import { MAX_LOG_BYTES, NodeLogs } from "../host/node_logs.ts";
 import type { RunWriter } from "./checked_run.ts";
@@ -84,7 +85,7 @@ function removeRunFiles(folder: string, logPattern?: RegExp): void {
 /** Writes runs to a folder. A failure to write is reported, and doesn't end the run. */
 export class OutFolder implements Disposable {
   #hasFailed = false;
-  #hasRuns = false;
+  readonly #seeds = new Set<number>();
   readonly #folder: string;
   readonly #marker: Deno.FsFile;
   readonly #terminal: Terminal;
@@ -117,7 +118,7 @@ export class OutFolder implements Disposable {
 
   /** Prints the folder's path, if it has all that it should. */
   announce(label: string): void {
-    if (this.#hasFailed || !this.#hasRuns) return;
+    if (this.#hasFailed || this.#seeds.size === 0) return;
     this.#terminal.event({ event: "out", folder: this.#folder });
     this.#terminal.print(`${label}: ${this.#folder}`);
   }
@@ -138,7 +139,8 @@ export class OutFolder implements Disposable {
   /** Creates the writer of a run. One of several runs gets a subfolder. */
   createWriter(test: SeededTest, isOneOfSeveral: boolean): RunWriter {
     const folder = isOneOfSeveral ? join(this.#folder, `seed-${test.seed}`) : this.#folder;
-    this.#hasRuns = true;
+    if (this.#seeds.has(test.seed)) tryToRead(() => removeRunFiles(folder)); // A repeat.
+    this.#seeds.add(test.seed);
     return {
       capturePath: join(folder, CAPTURE_FILE),
       openLogs: (kind, names) => this.#openLogs(join(folder, `node-${kind}`), names),

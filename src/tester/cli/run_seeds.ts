@@ -14,7 +14,14 @@ import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { isLimit } from "../checkers/limits.ts";
-import { type CheckedRun, type Driver, findInParallel, type Runner } from "./checked_run.ts";
+import {
+  type CheckedRun,
+  type Driver,
+  findInParallel,
+  isSafetyViolation,
+  type Runner,
+} from "./checked_run.ts";
+import { runUnderLoad } from "./run_under_load.ts";
 import { shrink, type ShrinkResult } from "./shrink.ts";
 import { comparesLogs, DEFAULTS, type TestOptions, type TestSpec } from "./test_options.ts";
 import {
@@ -125,6 +132,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
     inconclusiveRuns: counts.inconclusive,
     ...reasonFields(isInterrupted ? null : representative),
     ...isInterrupted && { sentence: firstLine!.slice(0, -1) },
+    isSafetyViolation: verdict === "wrong" && isSafetyViolation(representative!),
     seed: representative?.test.seed ?? seed,
     command: testCommandLine(representative?.test ?? test),
     smallest: shrunk && {
@@ -188,8 +196,13 @@ async function trySeeds(
     if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, no failures so far`);
   };
   showProgress();
-  await findInParallel(Array(runs).keys(), jobs, stop, async (seedOffset, stop) => {
-    const checkedRun = await runner(withSeed(test, (test.seed + seedOffset) % 2 ** 32), stop);
+  const failure = new AbortController();
+  const end = AbortSignal.any([stop, failure.signal]);
+  const runSeed = async (seedOffset: number, stop: AbortSignal) => {
+    const run = await runner(withSeed(test, (test.seed + seedOffset) % 2 ** 32), stop);
+    return run && { ...run, isSafetyViolation: isSafetyViolation(run) };
+  };
+  const count = (checkedRun: CheckedRun | null): null => {
     if (checkedRun === null) return null;
     if (terminal.json) terminal.event(testRunEvent(checkedRun));
     tally.counts[checkedRun.verdict]++;
@@ -201,8 +214,17 @@ async function trySeeds(
         displayPriority.indexOf(tally.representative?.verdict)
     ) tally.representative = checkedRun;
     showProgress();
-    return checkedRun.verdict === "wrong" ? checkedRun : null;
-  });
+    if (checkedRun.verdict === "wrong") failure.abort();
+    return null;
+  };
+  const offsets = Array(runs).keys();
+  const maxJobs = Math.min(jobs, runs);
+  // The networks of JSON programs all run on this thread, so more of them would delay each other.
+  if (test.workload === "sockets" && maxJobs > 1) {
+    await runUnderLoad(offsets, { minJobs: 1, maxJobs }, runSeed, (_, run) => count(run), end);
+  } else {
+    await findInParallel(offsets, maxJobs, end, (i, stop) => runSeed(i, stop).then(count));
+  }
   terminal.progress("");
   if (runs > 1 && tally.representative !== null) {
     const completedRuns = sum(Object.values(tally.counts));

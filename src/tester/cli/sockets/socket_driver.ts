@@ -1,7 +1,6 @@
 /** Runs programs that have their own sockets, on a virtual network. */
 
 import { resolve } from "node:path";
-import { plural } from "../../../base/plural.ts";
 import type { Millis } from "../../../base/process.ts";
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import { quote } from "../../../cli/quote.ts";
@@ -44,7 +43,7 @@ interface Testbed {
 const MIN_USEFUL_DELAY_MS = 1;
 
 const NO_DELAY_WARNING = "the links have almost no delay, so even a program without ordering may " +
-  "pass: add --topology aws-2020 or --link delay=40ms";
+  "pass: use --link delay=40ms";
 
 /**
  * @throws {UsageError} If the program, the scenario or the topology is missing or invalid.
@@ -69,7 +68,7 @@ export async function openDriver(
   }
   return {
     test,
-    jobs: (test.runs ?? 1) === 1 ? 1 : chooseJobs(jobs, hosts.length, terminal),
+    jobs: jobs ?? Infinity,
     // An inconclusive run may be a deadlock.
     toleratesInconclusiveRuns: false,
     outLabel: "Capture and logs",
@@ -77,36 +76,28 @@ export async function openDriver(
   };
 }
 
-/**
- * Checks what no student is to blame for: the machine, and the scenario that all share.
- *
- * @returns How many tests run in parallel.
- */
+/** Checks what no student is to blame for: the machine, and the scenario that all share. */
 export async function prepareGrading(
   submissions: readonly Submission[],
   options: TestOptions,
-  terminal: Terminal,
-): Promise<number> {
-  const { scenario: path, jobs } = options;
+): Promise<void> {
+  const path = options.scenario;
   if (path !== undefined && (await Deno.stat(path).catch(() => null))?.isFile === false) {
     throw new UsageError(`--scenario: ${path}: each test reads it again, so save it to a file`);
   }
-  const hostCounts: number[] = [];
-  for (const submission of submissions) hostCounts.push(await checkSubmission(submission, options));
+  for (const submission of submissions) await checkSubmission(submission, options);
   await checkNetworkSupport();
-  return chooseJobs(jobs, Math.max(...hostCounts), terminal);
 }
 
-/** Checks a submission's options against the teacher's scenario, and returns its number of hosts. */
-async function checkSubmission({ name, test }: Submission, options: TestOptions): Promise<number> {
+/** Checks a submission's options against the teacher's scenario. */
+async function checkSubmission({ name, test }: Submission, options: TestOptions): Promise<void> {
   const path = options.scenario;
   const hasCommonFile = path !== undefined && test.scenario === resolve(path);
-  if (test.assignment === undefined && !hasCommonFile) return resolveTestSize(test).nodes;
+  if (test.assignment === undefined && !hasCommonFile) return;
   const spec = hasCommonFile ? { ...test, scenario: path } : test;
-  const { scenario } = await loadScenario(spec).catch((error) => {
+  await loadScenario(spec).catch((error) => {
     throw inputError(error, undefined, `${error.message} (while checking ${quote(name)})`);
   });
-  return scenario.hosts.length;
 }
 
 /** Opens a network of one host, so that a test fails before it removes earlier results. */
@@ -119,22 +110,6 @@ async function checkNetworkSupport(): Promise<void> {
     keepsFlights: false,
   });
   await network.close();
-}
-
-/** Socket programs often busy-wait and rely on sleeps, so by default each host gets a core. */
-function chooseJobs(jobs: number | undefined, hostCount: number, terminal: Terminal): number {
-  const cores = navigator.hardwareConcurrency;
-  const safeJobs = Math.max(1, Math.floor(cores / hostCount));
-  if (jobs !== undefined && jobs > safeJobs) {
-    printWarning(
-      `--jobs ${jobs} runs up to ${jobs * hostCount} hosts on ${
-        plural(cores, "core")
-      }, which may ` +
-        "change the programs' timing: confirm a failure with --jobs 1",
-      terminal,
-    );
-  }
-  return jobs ?? safeJobs;
 }
 
 function createRunner(testbed: Testbed, observers: RunObservers): Runner {
@@ -160,7 +135,11 @@ function createRunner(testbed: Testbed, observers: RunObservers): Runner {
       onStderr: (host, bytes) => stderr?.append(host, bytes),
     }).catch((error) => Promise.reject(error instanceof CommandError ? inputError(error) : error));
     if (writer !== undefined && result !== null) saveLogs(writer, result);
-    const run = result && toCheckedRun(test, settings, result);
+    const run = result && {
+      ...toCheckedRun(test, settings, result),
+      hasTimedMismatch: result.script.outcomes.flatMap(({ mismatches }) => mismatches)
+        .some(({ kind }) => kind !== "sameOrder" && kind !== "repeated"),
+    };
     await writer?.saveVerdict(run);
     return run;
   };
