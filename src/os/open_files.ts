@@ -2,6 +2,8 @@
 
 import { libc } from "./libc.ts";
 
+type Socket = { port: number; remotePort: number; isBound: boolean; inode: string };
+
 const TCP_LISTEN = "0A";
 const F_GETFD = 1;
 
@@ -16,6 +18,11 @@ export function isPortBound(pid: number, port: number): boolean {
   return listBoundSockets(pid).some((socket) => socket.port === port);
 }
 
+/** Whether a process's network namespace has a socket with a port at either of its ends. */
+export function isPortUsed(pid: number, port: number): boolean {
+  return listSockets(pid).some((socket) => socket.port === port || socket.remotePort === port);
+}
+
 /** Whether a process itself has a UDP socket or a TCP listener on some port. */
 export function hasBoundPort(pid: number): boolean {
   const sockets = new Set(listOpenFiles(pid).filter((file) => file.startsWith("socket:")));
@@ -24,12 +31,21 @@ export function hasBoundPort(pid: number): boolean {
     listBoundSockets(pid).some(({ inode }) => sockets.has(`socket:[${inode}]`));
 }
 
-function listBoundSockets(pid: number): { port: number; inode: string }[] {
+function listBoundSockets(pid: number): Socket[] {
+  return listSockets(pid).filter(({ isBound }) => isBound);
+}
+
+function listSockets(pid: number): Socket[] {
+  const portOf = (address: string): number => parseInt(address.split(":")[1]!, 16);
   return ["tcp", "tcp6", "udp", "udp6"].flatMap((table) => {
     const text = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/net/${table}`)) ?? "";
     return text.trim().split("\n").slice(1).map((row) => row.trim().split(/\s+/))
-      .filter((fields) => table.startsWith("udp") || fields[3] === TCP_LISTEN)
-      .map((fields) => ({ port: parseInt(fields[1]!.split(":")[1]!, 16), inode: fields[9]! }));
+      .map((fields) => ({
+        port: portOf(fields[1]!),
+        remotePort: portOf(fields[2]!),
+        isBound: table.startsWith("udp") || fields[3] === TCP_LISTEN,
+        inode: fields[9]!,
+      }));
   });
 }
 

@@ -79,7 +79,9 @@ function judgeStep(run: LoggedRun, step: CheckStep, index: number): Finding {
     ...section("Typed", listSteps(run, outcome, mismatch), MAX_SHOWN_STEPS),
     `${property.description}.`,
   ];
-  for (const { program, text } of ["open", "resent"].includes(mismatch.kind) ? [] : texts) {
+  for (
+    const { program, text } of ["open", "unused", "resent"].includes(mismatch.kind) ? [] : texts
+  ) {
     const heading = `${nameSubject(run, step, program)} had`;
     const logLines = text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
     details.push(...section(heading, narrowDown(logLines, mismatch), MAX_SHOWN_LINES));
@@ -129,7 +131,8 @@ function isKnown(
 
 function nameSubject({ programs }: LoggedRun, step: CheckStep, program: number): string {
   if (step.stopsSending !== null) return programs[program]!.label;
-  const subject = step.closedPort === null ? step.source : `port ${step.closedPort}`;
+  const port = step.closedPort ?? step.usedPort;
+  const subject = port === null ? step.source : `port ${port}`;
   return `${programs[program]!.label}'s ${subject}`;
 }
 
@@ -140,6 +143,7 @@ function listWords(words: readonly string[]): string {
 function describeExpectation(step: CheckStep): string {
   const { has, once, inOrder, sameOrder, lacks, grows, closedPort, stopsSending } = step;
   if (stopsSending !== null) return `no more packets with ${quoteEntry(stopsSending)}`;
+  if (step.usedPort !== null) return `a socket on port ${step.usedPort}`;
   if (closedPort !== null) return `nothing listening on port ${closedPort}`;
   if (grows === "once") return "no more output, since another log has grown";
   if (grows === "alike") return "about as much output as the first time";
@@ -167,6 +171,7 @@ function describeMismatch(run: LoggedRun, step: CheckStep, mismatch: Mismatch): 
     grewToo: `grew after ${nameSubject(run, step, other)} had, but only one of them may`,
     doubled: "gained each line at least twice as often as the first time",
     open: "stayed open",
+    unused: "wasn't used",
     resent: `kept sending ${listWords(words)}`,
   };
   return `${nameSubject(run, step, program)} ${predicates[kind]}`;

@@ -103,6 +103,7 @@ class StepParser {
       "of",
       "grows",
       "closedPort",
+      "usedPort",
       "stopsSending",
       "mayLack",
       ...WORD_KEYS,
@@ -114,6 +115,7 @@ class StepParser {
       source: parseSource(fields.of),
       grows: fields.grows === undefined ? null : parseGrowth(fields.grows),
       closedPort: fields.closedPort?.integer(1, 65_535) ?? null,
+      usedPort: fields.usedPort?.integer(1, 65_535) ?? null,
       stopsSending: fields.stopsSending === undefined ? null : this.#parseWord(fields.stopsSending),
       mayLack: fields.mayLack?.boolean() ?? false,
       has: this.#parseWords(fields.has, 1),
@@ -130,15 +132,17 @@ class StepParser {
   }
 
   #describeProblem(check: CheckStep): string | null {
-    const { programs, source, grows, closedPort, stopsSending, sameOrder, lacks } = check;
+    const { programs, source, grows, closedPort, usedPort, stopsSending, sameOrder, lacks } = check;
     const hasWords = WORD_KEYS.some((key) => check[key].length > 0);
-    const others = [grows, closedPort, stopsSending].filter((condition) => condition !== null);
+    const others = [grows, closedPort, usedPort, stopsSending].filter((condition) =>
+      condition !== null
+    );
     if (others.length + Number(hasWords) !== 1) {
-      return `a check needs either "grows", "closedPort", "stopsSending", or words in ` +
+      return `a check needs either "grows", "closedPort", "usedPort", "stopsSending", or words in ` +
         WORD_KEYS.join(", ");
     }
     if (check.mayLack && sameOrder.length === 0) return "mayLack needs sameOrder";
-    if (closedPort !== null || stopsSending !== null) return null;
+    if ((closedPort ?? usedPort ?? stopsSending) !== null) return null;
     if (sameOrder.length > 0 && programs.length < 2) return "sameOrder needs two hosts or more";
     const contradiction = lacks.find((word) => check.required.includes(word));
     if (contradiction !== undefined) return `${quote(contradiction)} is required and forbidden`;

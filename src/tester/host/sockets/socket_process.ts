@@ -4,7 +4,13 @@ import { Buffer } from "node:buffer";
 import { sum } from "../../../base/sum.ts";
 import type { Millis } from "../../../base/process.ts";
 import { userEnvironment, type Variables } from "../../../os/environment.ts";
-import { countPackets, hasBoundPort, isPortBound, isRunnable } from "../../../os/open_files.ts";
+import {
+  countPackets,
+  hasBoundPort,
+  isPortBound,
+  isPortUsed,
+  isRunnable,
+} from "../../../os/open_files.ts";
 import { PseudoTerminal } from "../../../os/pseudo_terminal.ts";
 import type { NodeAction } from "../../protocol/node_lifecycle.ts";
 import type { Instance } from "../../protocol/sockets/scenario.ts";
@@ -132,6 +138,10 @@ export class SocketProcess {
 
   isPortOpen(port: number): boolean {
     return this.#state === "running" && isPortBound(this.#process.child.pid!, port);
+  }
+
+  isPortUsed(port: number): boolean {
+    return this.#state === "running" && isPortUsed(this.#process.child.pid!, port);
   }
 
   type(line: string): void {

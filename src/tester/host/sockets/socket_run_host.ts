@@ -135,6 +135,7 @@ class SocketRunHost {
       stdoutTail: (id) => this.#processes[id]!.stdoutTail,
       stderrTail: (id) => this.#processes[id]!.stderrTail,
       isPortOpen: (id, port) => this.#processes[id]!.isPortOpen(port),
+      isPortUsed: (id, port) => this.#processes[id]!.isPortUsed(port),
       type: (id, line) => this.#processes[id]!.type(line),
       hasUnreadInput: (id) => this.#processes[id]!.hasUnreadInput(),
       read: (id, source) => this.#processes[id]!.readText(source),

@@ -53,8 +53,9 @@ export interface CheckStep {
    * gain twice the lines that it did at the first such check. Null for another condition.
    */
   readonly grows: boolean | "pauses" | "once" | "alike" | null;
-  /** The port that must be closed on each program's host. Null for another condition. */
+  /** The port that must be closed, or in use, on each program's host. Null for another condition. */
   readonly closedPort: number | null;
+  readonly usedPort: number | null;
   /** The word that must disappear from the programs' packets. Null for another condition. */
   readonly stopsSending: string | null;
   /** Whether words may still be missing after the timeout. */
@@ -86,6 +87,7 @@ export interface Mismatch extends ProgramText {
     | "grewToo"
     | "doubled"
     | "open"
+    | "unused"
     | "resent";
   /** The words concerned. For an order, they are two, in the order of this text. */
   readonly words: readonly string[];

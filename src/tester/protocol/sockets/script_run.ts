@@ -56,6 +56,8 @@ export interface ScriptedPrograms {
   stderrTail(program: number): string;
   /** Whether its host has a UDP socket or a TCP listener on the port. */
   isPortOpen(program: number, port: number): boolean;
+  /** Whether its host has any socket with the port, at either end. */
+  isPortUsed(program: number, port: number): boolean;
   /** A number that changes whenever a host sends or receives a packet. */
   countPackets(): number;
   /** Whether some program is running on a processor, or waiting for one. */
@@ -259,12 +261,12 @@ export class ScriptRun {
 
   /** Returns a diagnostic if a check found only empty logs, and the scenario may be to blame. */
   #diagnoseEmptyLogs(
-    { name, source, programs, grows, closedPort, stopsSending }: CheckStep,
+    { name, source, programs, grows, closedPort, usedPort, stopsSending }: CheckStep,
     mismatches: readonly Mismatch[],
     earlierStderr: ReadonlyMap<number, string>,
   ): Diagnostic | null {
     const emptyLogs = mismatches.filter(({ text }) => text === "");
-    const readsLogs = source === "log" && closedPort === null && stopsSending === null;
+    const readsLogs = source === "log" && (closedPort ?? usedPort ?? stopsSending) === null;
     if (!readsLogs || emptyLogs.length < programs.length) return null;
     const isOnStderr = emptyLogs.every(({ program, kind, words }) => {
       if (this.#programs.logsToStderr(program)) return false; // The pattern left the lines out.
@@ -301,7 +303,7 @@ export class ScriptRun {
   }
 
   #awaitCondition(check: CheckStep, next?: Step): Waiting<Mismatch[]> {
-    if (check.closedPort !== null) return this.#awaitClosedPort(check.programs, check.closedPort);
+    if ((check.closedPort ?? check.usedPort) !== null) return this.#awaitPort(check);
     if (check.stopsSending !== null) return this.#awaitSilence(check.programs, check.stopsSending);
     if (check.grows === null) return this.#awaitWords(check, next);
     if (check.grows === "once") return this.#watchGrowth(check);
@@ -309,11 +311,14 @@ export class ScriptRun {
     return check.grows === true ? this.#awaitGrowth(check) : this.#awaitPause(check);
   }
 
-  *#awaitClosedPort(programs: readonly number[], port: number): Waiting<Mismatch[]> {
-    const isOpen = (program: number): boolean => this.#programs.isPortOpen(program, port);
-    yield* this.#until(() => !programs.some(isOpen), this.#expectedSince + this.#rules.timeoutMs);
-    return programs.filter(isOpen)
-      .map((program) => ({ program, text: "", kind: "open", words: [] }));
+  *#awaitPort({ programs, closedPort, usedPort }: CheckStep): Waiting<Mismatch[]> {
+    const isWrong = (program: number): boolean =>
+      closedPort === null
+        ? !this.#programs.isPortUsed(program, usedPort!)
+        : this.#programs.isPortOpen(program, closedPort);
+    yield* this.#until(() => !programs.some(isWrong), this.#expectedSince + this.#rules.timeoutMs);
+    const kind = closedPort === null ? "unused" : "open";
+    return programs.filter(isWrong).map((program) => ({ program, text: "", kind, words: [] }));
   }
 
   /** Counting the packets judges slow and fast programs alike, and ends a flood at once. */

@@ -55,6 +55,7 @@ export interface SocketRunOutbox extends
     | "read"
     | "stderrTail"
     | "isPortOpen"
+    | "isPortUsed"
     | "countPackets"
     | "isAnyRunnable"
     | "request"

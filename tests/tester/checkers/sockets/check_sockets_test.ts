@@ -247,6 +247,15 @@ Deno.test("a failed comparison of orders shows both logs", () => {
   assert.match(check.details!.join(""), /n0's log had: {2}a {2}bn1's log had: {2}b {2}a$/);
 });
 
+Deno.test("a word that is missing in several logs fails one check", () => {
+  const scene = scripted(
+    ["first", { has: ["a"] }, [["missing", "a"]]],
+    ["elsewhere", { has: ["a"] }, [["missing", "a"]]],
+  );
+  scene.script.outcomes[1].mismatches[0].program = 1;
+  assert.equal(outcomesOf(expect("x | x", scene, /^wrong check:first/)), "violated inconclusive");
+});
+
 Deno.test("a missing word fails one check, and earns nothing in those that need it", () => {
   const earlierStall = { kind: "stalled", program: 1, words: [] };
   const findings = expect(

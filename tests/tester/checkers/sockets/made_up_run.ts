@@ -103,6 +103,7 @@ export function scripted(...checks) {
     lacks: [],
     grows: null,
     closedPort: null,
+    usedPort: null,
     stopsSending: null,
   };
   const steps = checks.map(([name, fields]) => (

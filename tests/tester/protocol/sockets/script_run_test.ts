@@ -173,6 +173,17 @@ Deno.test("a port has until the timeout to close, whatever the log has", () => {
   assert.equal(outcomeOf(Infinity), "2050 open 0");
 });
 
+Deno.test("a port has until the timeout to be used, whatever the log has", () => {
+  const outcomeOf = (opensAt) => {
+    const script = [{ check: "x", host: "p0", usedPort: 7 }];
+    const { until, programs, outcomes } = scene(script, {}, { log: { file: "log" } });
+    until(Infinity, (now) => programs.ports = new Set(now < opensAt ? [8] : [7, 8]));
+    return outcomes()[0];
+  };
+  assert.equal(outcomeOf(1000), "1000");
+  assert.equal(outcomeOf(Infinity), "2050 unused 0");
+});
+
 Deno.test("the expected output on stderr is an error of the set-up, if the logs are empty", () => {
   const errorOf = (condition, log, stderrAt) => {
     const { until, programs, run } = scene([{ check: "x", host: "p", ...condition }]);

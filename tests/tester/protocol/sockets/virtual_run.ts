@@ -49,6 +49,7 @@ export function virtualRun(file, rules = {}, roleCommands?) {
     stdoutTail: () => "",
     stderrTail: (id) => programs.stderr[id],
     isPortOpen: (_, port) => programs.ports.has(port),
+    isPortUsed: (_, port) => programs.ports.has(port),
     type(id, line) {
       actions.push(`${now} type ${id} ${line}`);
       programs.onLine(id, line);
