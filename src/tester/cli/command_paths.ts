@@ -44,7 +44,7 @@ export function findCommandPaths(
       const previous = words[index - 1] ?? "";
       const named = resolveWord(word, previous, folder);
       const existing = named.filter((path) => existsSync(path) && !KERNEL_PATH.test(path));
-      paths.push(...existing.map((path) => findToolchain(path) ?? path));
+      paths.push(...existing.map((path) => findToolchain(path, folder) ?? path));
       const isModule = BEFORE_MODULE.test(previous);
       const isOperand = !/^-|[=:{*$]/.test(word) && !KERNEL_PATH.test(word) &&
         !/^(?:-o|>)$/.test(previous);
@@ -69,7 +69,7 @@ export function findCommandPaths(
 /** Whether a word only runs the program, as `venv/bin/python` does, even if it isn't installed. */
 function isInterpreter([word = "", ...args]: readonly string[], folder: string): boolean {
   const path = resolve(folder, word);
-  if (existsSync(path)) return findToolchain(path) !== null;
+  if (existsSync(path)) return findToolchain(path, folder) !== null;
   return !SOURCE_FILE.test(word) &&
     args.some((arg) => SOURCE_FILE.test(arg) && existsSync(resolve(folder, arg)));
 }
@@ -104,11 +104,11 @@ function resolveWord(word: string, previous: string, folder: string): string[] {
 }
 
 /** Returns the folder of an installation such as a venv, if the path is one of its executables. */
-function findToolchain(path: string): string | null {
+function findToolchain(path: string, folder: string): string | null {
   const prefix = dirname(dirname(path));
   // `~/.local` also has the user's data.
   const isInstalled = basename(dirname(path)) === "bin" && basename(prefix) !== ".local";
-  return isInstalled && existsSync(`${prefix}/lib`) ? prefix : null;
+  return isInstalled && prefix !== folder && existsSync(`${prefix}/lib`) ? prefix : null;
 }
 
 export function isFolder(path: string): boolean {

@@ -122,20 +122,24 @@ function findView(
   const taken = new Set(foreign.flatMap((path) => [...ancestors(path), stemOf(path)]));
   // These folders have more than the class's files.
   const general = new Set([homedir(), tmpdir()].map(resolvePath).flatMap(ancestors));
-  const reserved = new Set([classFolder, ...teachers].flatMap(ancestors)).union(general).union(
-    taken,
-  );
-  const isShared = (path: string) => reserved.has(path) || existsSync(join(path, "grades.csv"));
+  const reserved = new Set([
+    ...[classFolder, ...teachers].flatMap(ancestors),
+    ...general,
+    ...taken,
+  ]);
+  const isShared = (path: string) =>
+    reserved.has(path) || reserved.has(resolvePath(path)) || existsSync(join(path, "grades.csv"));
 
+  // The student's folder has their name, or lies beside the classmates', or has the program.
   const foldersTo = (path: string) =>
     ancestors(path).filter((each) => isFolder(each) && !isShared(each));
   const hasClassmates = (path: string) =>
     taken.has(path) && (path === classFolder || !general.has(path));
+  const inside = paths.filter((path) => anchor !== folder || ancestors(path).includes(folder));
+  const besideClassmates = foldersTo(anchor).find((path) => hasClassmates(dirname(path)));
   const home =
-    [anchor, ...paths].flatMap(foldersTo).find((path) => isNamedAfter(basename(path), name)) ??
-      (anchor === folder
-        ? folder
-        : foldersTo(anchor).find((path) => hasClassmates(dirname(path)))) ??
+    [anchor, ...inside].flatMap(foldersTo).find((path) => isNamedAfter(basename(path), name)) ??
+      (anchor === folder ? folder : besideClassmates) ??
       (isFolder(anchor) ? anchor : dirname(anchor));
 
   const isLibrary = (path: string) =>
@@ -149,15 +153,22 @@ function findView(
   // Outer paths come first: a link in a visible folder is a student's work, and isn't followed.
   for (const path of [home, ...named].filter(existsSync).sort((a, b) => a.length - b.length)) {
     if (ancestors(path).some((each) => shown.has(each))) continue;
-    const real = resolvePath(path);
-    if (isFolder(real) && isShared(real)) {
-      const entries = readdirSync(real).map((entry) => join(real, entry));
+    if (isFolder(path) && isShared(path)) {
+      const entries = readdirSync(path).map((entry) => join(path, entry));
       for (const entry of entries.filter(isLibrary)) shown.add(entry);
-    } else if (isFolder(real) || !isLink(path) || !own.includes(path)) shown.add(path);
+    } else if (isFolder(path) || !isLink(path) || !own.includes(path)) shown.add(path);
   }
   const visible = [...new Set([...shown].map(resolvePath))];
   const needed = new Set([classFolder, ...visible].flatMap(ancestors));
-  return { visible, hidden: teachers.filter((path) => !needed.has(path)) };
+  // They may be below a toolchain. A classmate's link must not hide its target.
+  const programs = classmates.map((each) => each.anchor).filter((path) =>
+    taken.has(path) && resolvePath(path) === path &&
+    !ancestors(path).some((each) => shown.has(each))
+  );
+  return {
+    visible,
+    hidden: [...teachers, ...new Set(programs)].filter((path) => !needed.has(path)),
+  };
 }
 
 function describeAbsence(

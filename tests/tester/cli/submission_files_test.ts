@@ -132,7 +132,9 @@ test("in a shared folder, a program sees neither its classmates' files nor the r
   assert.equal(ada.visible, "ada.py ada2.py lib node.py");
   assert.equal(ben.visible, "ben_util.py lib node.py s2$1.class s2.o s2.py");
   assert.equal(cem.visible, "cem");
-  assert.equal(cem.hidden, "class.txt new pages");
+  assert.equal(cem.hidden, "ada.py ada2.py class.txt new pages s2.py");
+  const binaries = ["bin/1", "bin/2", "lib/a.so"];
+  assert.deepEqual(await findVisible(binaries, "a bin/1\nb bin/2"), ["bin/1", "bin/2"]);
 });
 
 test("the examples' programs see the modules that they import", async () => {
@@ -222,6 +224,11 @@ test("a student's folder may be a link, but a student's link makes nothing visib
   assert.deepEqual([ada.visible, ada.absence], ["../store/1", null]);
   assert.deepEqual([cem.visible, dan.visible, eva.visible], ["cem", "dan", ""]);
   for (const { absence } of [cem, dan, eva]) assert.match(absence!, /is only a link/);
+  const flat = ["../store/1.py", "../store/2.py", "all -> ../store"];
+  assert.deepEqual(await findVisible(flat, "a sh all/1.py\nb sh all/2.py"), [
+    "../store/1.py",
+    "../store/2.py",
+  ]);
 });
 
 test("arguments and files that the command builds aren't missing programs", async () => {
