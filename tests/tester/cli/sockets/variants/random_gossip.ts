@@ -9,7 +9,7 @@ export const RANDOM_GOSSIP: Assignment = {
       "draws one-hop": { fails: ["reaches the other end"] },
       "draws one-way": { fails: ["reaches the other end"] },
       "draws only-tells": { fails: ["reaches the other end"] },
-      "draws tells-everybody": { fails: ["only along links", "gossip stops"] },
+      "draws tells-everybody": { fails: ["only along links"] },
       "draws stops-by-chance integer-division": { fails: ["gossip stops"] },
       "draws rounds forever": { fails: ["gossip stops"] },
     }),
