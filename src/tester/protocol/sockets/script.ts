@@ -110,7 +110,7 @@ export interface CheckOutcome {
   readonly at: Millis;
   /** Empty if the step passed. */
   readonly mismatches: readonly Mismatch[];
-  /** How one of the step's logs had failed to grow in an earlier step, if one had. */
+  /** How one of the step's logs had failed to grow earlier. If the step limits growth, any log. */
   readonly earlierStall: Mismatch | undefined;
   /** Whether some program's log still grew in the second half of the step's wait. */
   readonly wasBusy: boolean;

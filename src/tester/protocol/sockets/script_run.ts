@@ -239,12 +239,14 @@ export class ScriptRun {
   *#check(check: CheckStep, step: number, next?: Step): Waiting {
     const earlierStderr = new Map(check.programs.map((id) => [id, this.#programs.stderrTail(id)]));
     const startedAt = this.#now;
+    const limitsGrowth = check.grows !== null && check.grows !== true;
     const earlierStall = this.outcomes.flatMap(({ mismatches }) => mismatches)
-      .find(({ kind, program }) => kind === "stalled" && check.programs.includes(program));
+      .filter(({ kind }) => kind === "stalled")
+      .find(({ program }) => limitsGrowth || check.programs.includes(program));
     // A pause takes long, and would prove nothing after a stall, or if the check has failed.
-    const isPointless = check.grows !== null && check.grows !== true &&
+    const isPointless = limitsGrowth &&
       (earlierStall !== undefined || this.#failedChecks.has(check.name));
-    if (check.grows !== "once") this.#firstGrown = undefined;
+    if (check.grows !== "once" && check.grows !== "alike") this.#firstGrown = undefined;
     const mismatches = isPointless ? [] : yield* this.#awaitCondition(check, next);
     const diagnostic = this.#diagnoseEmptyLogs(check, mismatches, earlierStderr) ??
       this.#diagnoseSilence(mismatches);

@@ -260,9 +260,9 @@ Deno.test("a log that must grow alike may not gain each of its lines twice as of
   assert.ok(!isDoubled("Token 1,", ""));
 });
 
-Deno.test("a pause isn't waited for in a log that has stalled", () => {
+Deno.test("a pause isn't waited for once any log has stalled", () => {
   const { until, outcomes } = scene(
-    [true, false].map((grows) => ({ check: `${grows}`, host: "p0", grows })),
+    [true, false].map((grows, id) => ({ check: `${grows}`, host: `p${id}`, grows })),
   );
   until();
   assert.deepEqual(outcomes(), ["2050 stalled 0", "2050"]);
@@ -406,12 +406,16 @@ Deno.test("another condition starts a new series of steps that may see growth on
     host: "p0",
     grows: "once",
   }];
-  const { until, programs, outcomes } = scene([
-    ...watch,
-    { check: "x", host: "p0", has: ["a"] },
-    ...watch,
-  ]);
-  programs.onLine = (id, line) => programs.logs[id] += line;
-  until();
-  assert.deepEqual(outcomes(), ["550", "550", "550"]);
+  const outcomesOf = (condition) => {
+    const { until, programs, outcomes } = scene([
+      ...watch,
+      { check: "x", host: "p0", ...condition },
+      ...watch,
+    ]);
+    programs.onLine = (id, line) => programs.logs[id] += line;
+    until();
+    return outcomes();
+  };
+  assert.deepEqual(outcomesOf({ has: ["a"] }), ["550", "550", "550"]);
+  assert.deepEqual(outcomesOf({ grows: "alike" }), ["550", "550", "550 grewToo 0"]);
 });
