@@ -151,7 +151,8 @@ export class ScriptRun {
   }
 
   *#perform(steps: readonly Step[]): Waiting {
-    yield* this.#settle();
+    // Programs that start by themselves must meet a delay at once.
+    if (steps[0]?.kind !== "delay") yield* this.#settle();
     this.#expectedSince = this.#now;
     for (const [index, step] of steps.entries()) {
       switch (step.kind) {

@@ -310,6 +310,12 @@ Deno.test("a line with an interval is typed as soon as the words before it are t
   assert.equal(typedAfter("has", {}), 1550);
 });
 
+Deno.test("a script's first delay begins at once, for the hosts that it names", () => {
+  const { until, actions } = scene([{ host: "p1", to: "p0", delay: "2s" }]);
+  until(100);
+  assert.equal(actions.at(-1), '0 {"kind":"delay","from":[1],"to":[0],"delayMs":2000}');
+});
+
 Deno.test("with mayLack, only the order of the words that have arrived counts", () => {
   const resultOf = (log) => {
     const check = { check: "x", host: "p", sameOrder: ["a", "b", "c"], mayLack: true };
