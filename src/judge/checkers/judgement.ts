@@ -155,7 +155,7 @@ function findGap(history: History, verdict: Verdict, settings: JudgeSettings): s
   if (mixesEncodings(operations)) {
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }
-  if (format !== "operations" && truncatedLines.length > 0 && verdict.outcome === "holds") {
+  if (truncatedLines.length > 0 && verdict.outcome === "holds") {
     return "the file is cut off, though the part that is there has no violation";
   }
   // An operation without a response can explain a result, but can't contradict one.

@@ -52,6 +52,10 @@ export class CallMatcher {
     this.#onProblem = onProblem;
   }
 
+  get hasOpenCalls(): boolean {
+    return this.#openCalls.size > 0;
+  }
+
   /** @throws {SyntaxError} if the event doesn't fit the events before it. */
   invoke(event: CallEvent): void {
     if (!this.hasInvocations) {

@@ -75,15 +75,20 @@ export class JepsenReader {
 
   async #readLog(bytes: AsyncIterable<Uint8Array>): Promise<void> {
     let line = 0;
+    let lastEventLine = -1;
     for await (const { lines, isTerminated } of readLines(bytes)) {
       for (const text of lines) {
         line++;
+        const { eventCount } = this;
         const reason = text === null
           ? "Line too long"
           : catchSyntaxError(() => this.#readLogLine(text, line));
-        if (reason === null) continue;
-        if (isTerminated || text === null) this.#addProblem(line, reason);
-        else this.truncatedLine = line;
+        if (this.eventCount > eventCount) lastEventLine = line;
+        // The start of an event's line may look like another line, or like a shorter event.
+        const mayBePartial = reason !== null || lastEventLine === line - 1 ||
+          this.matcher.hasOpenCalls;
+        if (!isTerminated && text?.trim() && mayBePartial) this.truncatedLine = line;
+        else if (reason !== null) this.#addProblem(line, reason);
       }
     }
   }

@@ -75,8 +75,6 @@ ioTest("an unreadable line may explain anything, so the verdict is inconclusive"
   const cut = await judge([`${ONE}${TWO}${STALE}{"client":"c3","op":"put","ke`]);
   assert.deepEqual([cut.code, cut.stderr], [1, ""]);
   assert.match(cut.stdout, /\nInconclusive: 1 file ended in the middle of a line, /);
-  const harmless = await judge([`${ONE}${STALE}{"client":"c3","op":"put","ke`]);
-  assert.equal(harmless.code, 0, "what wasn't answered contradicts nothing");
   const empty = await judge([""]);
   assert.equal(empty.code, 1);
   assert.match(empty.stdout, /\nInconclusive: there are no operations\.\n$/);
@@ -98,11 +96,20 @@ ioTest("a stale read never passes, regardless of line endings", async () => {
   assert.equal((await judge([`${history.slice(0, -2)},`])).code, 1, "the answer is there");
 });
 
+ioTest("a history that is cut off within its stale read is inconclusive", async () => {
+  for (let length = 1; length < STALE.length - 1; length++) {
+    assert.equal((await judge([ONE + TWO + STALE.slice(0, length)])).code, 1, `${length}`);
+  }
+});
+
 ioTest("a last line that is cut off is named, also with --quiet and --json", async () => {
   const texts = [`${ONE}${STALE}{"client":"c3","op":"get","ke`];
   const { code, stdout } = await judge(texts, "--quiet");
-  assert.equal(code, 0);
-  assert.match(stdout, /^Linearizable: .*\n\S+c0\.jsonl:3: the last line is cut off/);
+  assert.equal(code, 1);
+  assert.match(
+    stdout,
+    /^Inconclusive: the file is cut off.*\n\S+c0\.jsonl:3: the last line is cut off/,
+  );
   const { cut } = JSON.parse((await judge(texts, "--json", "--quiet")).stdout);
   assert.deepEqual([cut.length, cut[0].line], [1, 3]);
   assert.match(cut[0].file, /c0\.jsonl$/);

@@ -218,3 +218,13 @@ Deno.test("what might hide an event or a key is reported", async () => {
     assert.match((await read(text)).problems[0]?.reason ?? "no problem", reason);
   }
 });
+
+Deno.test("a log is truncated even if the rest of its last line looks whole", async () => {
+  const line = (type) => `INFO  jepsen.util - 0\t:${type}\t:write\t12`;
+  const whole = `${line("invoke")}\n${line("ok")}`;
+  assert.deepEqual((await read(whole)).truncatedLines, []);
+  for (let length = 1; length <= line("invoke").length; length++) {
+    const text = `${whole}\n${line("invoke").slice(0, length)}`;
+    assert.equal((await read(text)).truncatedLines.length, 1, text);
+  }
+});
