@@ -1,7 +1,7 @@
 /**
  * Checks `broadcast` and `g-set`: grow-only sets that eventually converge.
  *
- * The time taken is linear in the total size of all reads.
+ * Each read is scanned once, however often its run is checked.
  */
 
 import { briefJson } from "../../base/json_text.ts";
@@ -48,6 +48,25 @@ const AGREEMENT = {
 };
 const UNIQUENESS = { property: "uniqueness", description: "No read contains duplicates" };
 
+/** The reads in which one node showed one element. */
+interface Sighting {
+  /** The one that was answered first. */
+  first: Request;
+  /** The one that was scanned last. */
+  last: Request;
+}
+
+/** What the reads of a run have shown so far. */
+interface ReadIndex {
+  readonly scanned: Set<Request>;
+  /** By node, then by element. */
+  readonly sightings: Map<number, Map<unknown, Sighting>>;
+  duplicate?: { readonly read: Request; readonly element: unknown };
+}
+
+/** By a run's requests, which only grow. */
+const readIndexes = new WeakMap<readonly Request[], ReadIndex>();
+
 /** A set, as clients observed it. */
 class ObservedSet {
   readonly adds: ReadonlyMap<unknown, Request>;
@@ -77,52 +96,80 @@ export function checkSet(
   const isRequired = requiredWritePredicate(record, isUniform);
   const { latest, unanswered } = collectFinalAnswers(record, "read", rules);
   const acknowledgedAdds = new Map([...set.adds].filter(([, add]) => isRequired(add)));
+  const { sightings, duplicate } = indexReads(record, set);
+  const shown = [...sightings.values()]
+    .flatMap((byElement) => [...byElement].map(([element, { first }]) => [element, first] as const))
+    .sort(([, a], [, b]) => a.answeredAt - b.answeredAt);
   const firstReads = new Map<unknown, Request>();
-  for (const read of set.reads.filter(isRequired)) {
-    for (const element of set.elementsOf(read)) {
-      if (set.adds.has(element) && !firstReads.has(element)) firstReads.set(element, read);
-    }
+  for (const [element, read] of shown) {
+    if (isRequired(read) && set.adds.has(element)) firstReads.getOrInsert(element, read);
   }
+  const twice = duplicate && {
+    sentence: `n${duplicate.read.node} showed ${briefJson(duplicate.element)} twice ` +
+      formatAt(duplicate.read.answeredAt),
+    advice: explainDuplicate(record),
+    requests: [duplicate.read],
+  };
   const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
     firstViolation(findMissing(record, set, latest, required, verb));
   const lost = unanswered ?? firstMissing(acknowledgedAdds, "acknowledged");
   // Maelstrom looks only for lost elements. Its test for duplicates exists, but never finds one.
   const isPromised = rules === "mpcomm";
   return [
-    createFinding({ ...INTEGRITY, isPromised }, firstViolation(findUnexpectedElements(set))),
+    createFinding({ ...INTEGRITY, isPromised }, firstViolation(findUnexpectedElements(set, shown))),
     lost === null && set.adds.size === 0
       ? inconclusiveFinding(VALIDITY, "no element was added")
       : createFinding(VALIDITY, lost),
     createFinding(AGREEMENT, firstMissing(firstReads, "showed")),
-    createFinding({ ...UNIQUENESS, isPromised }, firstViolation(findDuplicates(record, set))),
+    createFinding({ ...UNIQUENESS, isPromised }, twice ?? null),
   ];
 }
 
-function* findUnexpectedElements(set: ObservedSet): Generator<Violation> {
-  for (const read of set.reads) {
+function indexReads({ requests }: RunRecord, set: ObservedSet): ReadIndex {
+  const index = readIndexes.getOrInsert(requests, { scanned: new Set(), sightings: new Map() });
+  for (const read of set.reads.filter((read) => !index.scanned.has(read))) {
+    index.scanned.add(read);
+    const byElement = index.sightings.getOrInsertComputed(read.node, () => new Map());
     for (const element of set.elementsOf(read)) {
-      const add = set.adds.get(element);
-      if (add !== undefined && add.outcome !== "failed" && add.requestedAt <= read.answeredAt) {
+      const sighting = byElement.get(element);
+      if (sighting === undefined) {
+        byElement.set(element, { first: read, last: read });
         continue;
       }
-      const readText = `n${read.node} showed ${briefJson(element)} ${formatAt(read.answeredAt)}`;
-      yield add?.outcome === "failed"
-        ? {
-          sentence: `${readText}, although n${add.node} had refused it with error ${
-            add.answer!.code
-          }`,
-          advice:
-            "This code means that the request had no effect; if that isn't certain, use error 13",
-          requests: [add, read],
-        }
-        : {
-          sentence: `${readText}, which no client had added`,
-          advice: typeof element === "string" && set.adds.has(Number(element))
-            ? "Clients sent a number: was it converted to a string, for example as an object key?"
-            : null,
-          requests: [read],
-        };
+      if (sighting.last === read) index.duplicate ??= { read, element };
+      if (read.answeredAt < sighting.first.answeredAt) sighting.first = read;
+      sighting.last = read;
     }
+  }
+  return index;
+}
+
+function* findUnexpectedElements(
+  set: ObservedSet,
+  shown: Iterable<readonly [element: unknown, read: Request]>,
+): Generator<Violation> {
+  for (const [element, read] of shown) {
+    const add = set.adds.get(element);
+    if (add !== undefined && add.outcome !== "failed" && add.requestedAt <= read.answeredAt) {
+      continue;
+    }
+    const readText = `n${read.node} showed ${briefJson(element)} ${formatAt(read.answeredAt)}`;
+    yield add?.outcome === "failed"
+      ? {
+        sentence: `${readText}, although n${add.node} had refused it with error ${
+          add.answer!.code
+        }`,
+        advice:
+          "This code means that the request had no effect; if that isn't certain, use error 13",
+        requests: [add, read],
+      }
+      : {
+        sentence: `${readText}, which no client had added`,
+        advice: typeof element === "string" && set.adds.has(Number(element))
+          ? "Clients sent a number: was it converted to a string, for example as an object key?"
+          : null,
+        requests: [read],
+      };
   }
 }
 
@@ -154,20 +201,6 @@ function* findMissing(
   }
 }
 
-function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violation> {
-  for (const read of set.reads) {
-    const seen = new Set<unknown>();
-    for (const element of set.elementsOf(read)) {
-      if (seen.size === seen.add(element).size) {
-        const sentence = `n${read.node} showed ${briefJson(element)} twice ${
-          formatAt(read.answeredAt)
-        }`;
-        yield { sentence, advice: explainDuplicate(record), requests: [read] };
-      }
-    }
-  }
-}
-
 /**
  * Returns each element's stable latency, as Jepsen's `set-full` checker defines it: the time from
  * the element's acknowledgement, or from an earlier read that returned it, to the start of the last
@@ -176,27 +209,20 @@ function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violati
 export function computeStaleTimes(record: RunRecord, schema: SetSchema): Millis[] {
   const set = new ObservedSet(record, schema);
   const reads = set.reads.filter(({ isFinal }) => !isFinal);
-  const knownAt = new Map<unknown, Millis>();
-  for (const [element, { outcome, answeredAt }] of set.adds) {
-    knownAt.set(element, outcome === "ok" ? answeredAt : Infinity);
-  }
-  for (const read of reads) {
+  const elements = new Map([...set.adds].map(([element, { outcome, answeredAt }]) => [element, {
+    knownAt: outcome === "ok" ? answeredAt : Infinity,
+    /** How many of the last reads have shown it, without a gap. */
+    streak: 0,
+  }]));
+  for (const [fromEnd, read] of reads.toReversed().entries()) {
     for (const element of set.elementsOf(read)) {
-      if (read.answeredAt < (knownAt.get(element) ?? 0)) knownAt.set(element, read.answeredAt);
+      const state = elements.get(element);
+      if (state === undefined) continue;
+      state.knownAt = Math.min(state.knownAt, read.answeredAt);
+      if (state.streak === fromEnd) state.streak++;
     }
   }
-  const known = [...knownAt].filter(([, at]) => at < Infinity);
-  const staleMsByElement = new Map<unknown, Millis>();
-  // Iterate backwards from the last read, so that each element is examined only until a read is
-  // found that doesn't contain it.
-  let remaining = known;
-  for (const read of reads.toReversed()) {
-    const present = new Set(set.elementsOf(read));
-    remaining = remaining.filter(([element, at]) => {
-      if (at >= read.requestedAt) return false;
-      if (!present.has(element)) staleMsByElement.set(element, read.requestedAt - at);
-      return present.has(element);
-    });
-  }
-  return known.map(([element]) => staleMsByElement.get(element) ?? 0);
+  return [...elements.values()].filter(({ knownAt }) => knownAt < Infinity).map((
+    { knownAt, streak },
+  ) => Math.max(0, (reads.at(-1 - streak)?.requestedAt ?? 0) - knownAt));
 }
