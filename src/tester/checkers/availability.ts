@@ -24,6 +24,17 @@ const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
 /** The minimum fraction of requests that must succeed. Below it, the run has tested too little. */
 const MIN_SUCCESS_FRACTION = 0.1;
 
+/** The same without faults. */
+const MIN_FAULT_FREE_FRACTION = 1 / 3;
+
+/** The error codes of a transaction that aborts: aborted, and conflict. */
+const ABORT_CODES: readonly unknown[] = [14, 30];
+
+const FAULT_FREE: Property = {
+  property: "availability",
+  description: "Without faults, every request succeeds once its node has started to serve",
+};
+
 const DESCRIPTIONS: Readonly<Record<Rules, string>> = {
   mpcomm: "A tenth of the requests succeed, and some of each type",
   maelstrom: "Some requests of each type succeed in time",
@@ -79,6 +90,54 @@ export function checkAvailability(
     );
   }
   return createFinding(property, null);
+}
+
+/**
+ * Checks that every request of a run without faults succeeded. A request may lose a conflict, and a
+ * node may fail until its first success, as it must while the first leader is elected.
+ */
+export function checkFaultFreeAvailability(record: RunRecord): Finding {
+  const requests = record.requests.filter(({ isFinal }) => !isFinal);
+  const successes = requests.filter(({ outcome }) => outcome === "ok");
+  const readyAt = new Map(successes.toReversed().map(({ node, answeredAt }) => [node, answeredAt]));
+  const allReadyAt = Math.max(...readyAt.values());
+  const conflicts = new Set(findConflicts(requests));
+  const failures = requests.filter((request) =>
+    request.outcome !== "ok" && !conflicts.has(request) &&
+    request.requestedAt >= (readyAt.get(request.node) ?? allReadyAt)
+  );
+  const total = plural(requests.length, "request");
+  if (failures.length > 0) {
+    return createFinding(FAULT_FREE, {
+      sentence: `${formatInteger(failures.length)} of ${total} failed without any fault; first ` +
+        `failure: ${describeOutcome(failures[0]!)}`,
+      advice: "Does a node retry a request, or forward it to the leader? If requests may fail, " +
+        "pass the share that must succeed, as in --availability 50%",
+      requests: [failures[0]!],
+      mayResolve: failures.every(({ answer }) => answer === null),
+    });
+  }
+  if (successes.length >= MIN_FAULT_FREE_FRACTION * requests.length) {
+    return createFinding(FAULT_FREE, null);
+  }
+  return inconclusiveFinding(
+    FAULT_FREE,
+    `only ${successes.length} of ${total} succeeded, without any fault`,
+    "If the nodes need long to start, raise --time. If requests conflict, lower --rate",
+  );
+}
+
+/** Yields the aborted transactions, and the answered requests that overlap another on their key. */
+function* findConflicts(requests: readonly Request[]): Generator<Request> {
+  const lastAnswered = new Map<unknown, Request>();
+  for (const request of requests) {
+    const { body: { type, key }, answer, requestedAt, answeredAt } = request;
+    if (type === "txn" && ABORT_CODES.includes(answer?.code)) yield request;
+    if (key === undefined || answer === null) continue;
+    const other = lastAnswered.get(key);
+    if (other !== undefined && other.answeredAt >= requestedAt) yield* [other, request];
+    if (other === undefined || other.answeredAt < answeredAt) lastAnswered.set(key, request);
+  }
 }
 
 function hasSucceededWithin(

@@ -9,13 +9,14 @@ import type { Millis } from "../../base/process.ts";
 import {
   type Finding,
   type InterimVerdict,
+  isFaultFree,
   type Request,
   type Rules,
   type RunRecord,
   type WorkloadName,
 } from "../history/run_history.ts";
 import { explainRestart } from "./advice.ts";
-import { checkAvailability } from "./availability.ts";
+import { checkAvailability, checkFaultFreeAvailability } from "./availability.ts";
 import { checkCounter } from "./counters.ts";
 import { isStillConverging } from "./eventual.ts";
 import {
@@ -79,8 +80,8 @@ export interface Claims {
   /** Whether a node's deliveries and acknowledgements count even if it crashes permanently. */
   readonly uniform: boolean;
   readonly isolation: IsolationLevel;
-  /** The fraction of requests that must succeed within `timeoutMs`. */
-  readonly availability: number;
+  /** The fraction of requests that must succeed within `timeoutMs`; null if none is claimed. */
+  readonly availability: number | null;
   readonly timeoutMs: Millis;
   /** Whose rules decide the verdict. The default is mpcomm's. */
   readonly rules?: Rules;
@@ -137,18 +138,30 @@ export function checkRun(record: RunRecord, claims: Claims): CheckResult {
 function collectFindings(record: RunRecord, claims: Claims, rules: Rules): Finding[] {
   const { nodeError, endedAt } = record;
   // After a node error, missing data may simply not have arrived yet, so check nothing else.
+  if (nodeError?.kind === "setUp") {
+    return [inconclusiveFinding(PROTOCOL, nodeError.sentence, nodeError.advice)];
+  }
   if (nodeError !== null) {
     const violation = { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt };
     return [createFinding(PROTOCOL, violation)];
   }
-  return [
-    checkAnswers(record, rules),
-    checkAvailability(record, requiredAvailability(claims, rules), claims.timeoutMs, rules),
-    ...checkWorkload(record, claims, rules),
-  ];
+  const answers = checkAnswers(record, rules);
+  const findings = checkWorkload(record, claims, rules);
+  if (endedAt < record.healedAt) {
+    // The load was cut short, so only violations that nothing can undo are certain.
+    const doubt = (finding: Finding) => inconclusiveFinding(finding, "the run ended early");
+    const isCertain = ({ outcome, mayResolve }: Finding) => outcome === "violated" && !mayResolve;
+    return [answers, ...findings.map((finding) => isCertain(finding) ? finding : doubt(finding))];
+  }
+  const share = requiredAvailability(claims, rules);
+  const availability = checkAvailability(record, share ?? 0, claims.timeoutMs, rules);
+  // Another violation may be why requests failed, and then is the better explanation.
+  const needsAll = share === null && rules === "mpcomm" && isFaultFree(record) &&
+    ![availability, ...findings].some(isUnmet);
+  return [answers, needsAll ? checkFaultFreeAvailability(record) : availability, ...findings];
 }
 
-function requiredAvailability({ workload, availability }: Claims, rules: Rules): number {
+function requiredAvailability({ workload, availability }: Claims, rules: Rules): number | null {
   // Maelstrom's echo checker expects an answer to every request, whatever the options say.
   return rules === "maelstrom" && workload === "echo" ? 1 : availability;
 }

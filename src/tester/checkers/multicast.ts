@@ -28,7 +28,7 @@ import {
   type RunRecord,
 } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
-import { createFinding, formatAt, type Violation } from "./finding.ts";
+import { createFinding, formatAt, inconclusiveFinding, type Violation } from "./finding.ts";
 
 /** The orders that a program can claim. `reliable` means no order at all. */
 export const CLAIMED_ORDERS = ["reliable", "fifo", "causal", "total"] as const;
@@ -105,12 +105,17 @@ export function checkMulticast(
   if (promisedProperties.has("causal")) promisedProperties.add("fifo");
   return (Object.keys(DESCRIPTIONS) as Property[]).map((property) => {
     const { witness } = verdicts[property];
+    const isPromised = promisedProperties.has(property);
+    const claim = { property, description: DESCRIPTIONS[property], isPromised };
+    if (property === "total" && isPromised && witness === null && !hasConcurrency(record)) {
+      return inconclusiveFinding(
+        claim,
+        "no two nodes' messages were in flight at the same time",
+        "Raise --rate or --time, or add --link delay=40ms",
+      );
+    }
     return createFinding(
-      {
-        property,
-        description: DESCRIPTIONS[property],
-        isPromised: promisedProperties.has(property),
-      },
+      claim,
       (property === "integrity" ? findUnknownMessage(record) : null) ??
         (witness && toViolation(record, witness)) ??
         (property === "validity" ? findUnanswered(record) : null),
@@ -133,6 +138,14 @@ export function lastDeliveryLatencies(record: RunRecord): number[] {
       ? deliveries.at(-1)!.at - request.requestedAt
       : []
   );
+}
+
+/** Whether a node was asked to multicast before the previous message could have reached it. */
+function hasConcurrency({ nodes, requests, delayMs = Infinity }: RunRecord): boolean {
+  return nodes === 1 ||
+    requests.slice(1).some(({ node, requestedAt }, i) =>
+      node !== requests[i]!.node && requestedAt - requests[i]!.requestedAt < delayMs
+    );
 }
 
 function requestsByMessage({ requests }: RunRecord): ReadonlyMap<unknown, Request> {

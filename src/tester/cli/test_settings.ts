@@ -48,6 +48,9 @@ export interface SeededTest extends TestSpec {
   readonly seed: number;
 }
 
+/** The default delay where an order is checked. Without one, few messages are concurrent. */
+export const ORDER_DELAY_MS = 40;
+
 /** The ids of the random streams. They come after the ids that `TestRun` uses. */
 const Stream = { links: 10, faults: 11, delays: 12 } as const;
 
@@ -299,7 +302,7 @@ export function faultPlanOf(test: SeededTest): FaultPlan {
 export function testClaims(test: TestSpec): Claims {
   const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
   assert(workload !== "sockets", "socket programs get no requests");
-  const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
+  const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : null } = test;
   const { timeoutMs = DEFAULTS.timeoutMs, rules = "mpcomm" } = test;
   return { workload, order, uniform, isolation, availability, timeoutMs, rules };
 }
@@ -312,7 +315,9 @@ export function linkBetween(
   to: number,
 ): LinkSpec {
   const regionLink = topology?.link(regionOf(topology, from), regionOf(topology, to));
-  return combineLinks(regionLink ?? PERFECT_LINK, {
+  const isOrdered = test.workload === "multicast" &&
+    (test.order ?? DEFAULTS.order).some((order) => order === "total");
+  return combineLinks(regionLink ?? { ...PERFECT_LINK, delayMs: isOrdered ? ORDER_DELAY_MS : 0 }, {
     ...test.link,
     ...test.latencyMs !== undefined && { delayMs: test.latencyMs },
   });
@@ -353,7 +358,9 @@ export function buildRunSettings(test: SeededTest, topology: Topology | null): T
     minSettleMs: test.maxMsgsPerOp === undefined ? 0 : Math.min(settleMs, MAELSTROM_RECOVERY_MS),
     plan: pickPlan(test),
     timeoutMs: claims.timeoutMs,
-    awaitsAllReplies: claims.availability > 0,
+    awaitsAllReplies: claims.availability === null
+      ? claims.rules === "mpcomm" && planEndMs(test) === 0 && !test.link?.lossRate
+      : claims.availability > 0,
     linkOf(from, to) {
       const spec = linkSpec(from, to);
       const linkModel = new LinkModel(spec, new Random([seed, Stream.links, from, to]));

@@ -8,6 +8,7 @@ import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
 export type { Rules, WorkloadName } from "../protocol/messages.ts";
 export type { InterimVerdict } from "../protocol/convergence.ts";
 export type { PacketBody } from "../protocol/sockets/ip_packet.ts";
+export { isFaultFree } from "../protocol/run_record.ts";
 export type * from "../protocol/run_record.ts";
 
 /** A line that a node wrote to stderr. */

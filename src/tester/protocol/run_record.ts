@@ -114,6 +114,8 @@ export interface RunRecord {
   /** In the order in which they were reported. */
   readonly deliveries: readonly Delivery[];
   readonly traffic: Traffic;
+  /** The longest delay of a link. Socket programs' records lack it. */
+  readonly delayMs?: Millis;
   /** The planned faults. The run may have ended before some of them. */
   readonly plan: FaultPlan;
   /** Whether every fault in `plan` is known to have begun. */
@@ -128,4 +130,9 @@ export interface RunRecord {
   /** Whether the nodes' final state was read once, instead of until it converged. */
   readonly isReadOnce: boolean;
   readonly nodeError: NodeError | null;
+}
+
+/** Whether no fault is planned, and no message has been lost. */
+export function isFaultFree({ plan: { crashes, stops, cuts }, traffic }: RunRecord): boolean {
+  return crashes.length + stops.length + cuts.length + traffic.lost === 0;
 }

@@ -87,6 +87,13 @@ const MAX_UNSOLICITED_MESSAGES = 100_000;
  */
 const MAX_DELIVERED_LENGTH = 200;
 
+/**
+ * The load is checked at this time, and whenever the time has doubled, which keeps the total cost
+ * linear. A check blocks the network, so none is made beyond this number of requests.
+ */
+const FIRST_CHECK_MS = 1000;
+const MAX_CHECKED_REQUESTS = 5000;
+
 const NETWORK_FLOOD: Diagnostic = {
   sentence: "floods the network: hundreds of thousands of messages, or 256 MiB, are in flight",
   advice: "Forward a message only when it is new, and wait before retransmitting it",
@@ -112,6 +119,7 @@ export class TestRun {
   #nextOperationAt: Millis = Infinity;
   /** When the drain phase stops waiting for replies to requests that have already timed out. */
   #drainEndsAt: Millis = Infinity;
+  #nextCheckAt: Millis = FIRST_CHECK_MS;
   #healedAt: Millis;
   #poller: ConvergencePoller | null = null;
   #replyCharacters = 0;
@@ -180,11 +188,12 @@ export class TestRun {
 
   /** The history so far. */
   get record(): RunRecord {
-    const { nodes, plan } = this.#settings;
+    const { nodes, plan, delayMs } = this.#settings;
     const { requests, skipped } = this.#clients;
     return {
       nodes,
       plan,
+      delayMs,
       requests,
       skipped,
       deliveries: this.#deliveries,
@@ -226,6 +235,8 @@ export class TestRun {
       else this.#addOperation();
     }
     this.#router.network.tick(hostNow);
+    if (this.#phase === "load" && this.#now >= this.#nextCheckAt) this.#checkLoad();
+    if (this.isOver) return;
     this.#clients.tick(this.#now);
     const { expiredSetUp } = this.#nodes;
     if (expiredSetUp !== null) this.#failOnTimeout(expiredSetUp);
@@ -343,6 +354,13 @@ export class TestRun {
       ? Infinity
       : Math.min(timeoutMs, CLIENT_TIMEOUT_MS + CLIENT_TIMEOUT_DELAYS * delayMs);
     this.#clients.add(node, operation, clientTimeoutMs, this.#now);
+  }
+
+  /** Ends the run at a violation that nothing can undo. */
+  #checkLoad(): void {
+    this.#nextCheckAt = 2 * this.#now;
+    if (this.#clients.requests.length > MAX_CHECKED_REQUESTS) return;
+    if (this.#settings.interimVerdict(this.record) === "wrong") this.end(null, this.#hostNow);
   }
 
   #endLoad(): void {

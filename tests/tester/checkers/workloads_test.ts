@@ -164,7 +164,7 @@ const multicast = (message: string) => ({ type: "multicast", message });
 Deno.test("an order is checked only if it is claimed", () => {
   const script = new Script().ask(0, multicast("n0:1")).ask(0, multicast("n0:2"));
   for (const node of [0, 1, 2]) script.deliver(node, "n0:2", "n0:1");
-  assert.equal(script.verdict("multicast", { order: ["total"] }), "right");
+  assert.match(script.verdict("multicast", { order: ["total"] }), /^total: no two nodes/);
   assert.equal(
     script.verdict("multicast", { order: ["causal", "total"] }),
     "fifo: n0 delivered n0:2 before n0:1, which n0 multicast earlier",
@@ -237,4 +237,30 @@ Deno.test("a crashed node's delivery proves no multicast, but is a cause of its 
     answer.verdict("multicast", { order: ["causal"] }),
     /^causal: n2 delivered n1:1 before/,
   );
+});
+
+Deno.test("without faults, a request may fail only in a conflict", () => {
+  const write = (key) => ({ type: "write", key, value: 1 });
+  const overlapping = (otherKey) =>
+    new Script().ask(0, write(1)).ask(0, write(1), 11, { answeredAt: 35 }).ask(1, write(otherKey))
+      .verdict("lin-kv", { availability: null });
+  assert.equal(overlapping(1), "right");
+  assert.match(overlapping(2), /^availability: 1 of 3/);
+  const txn = { type: "txn", txn: [["r", 1, null]] };
+  const aborting = (code) =>
+    new Script().ask(0, txn, txn).ask(0, txn, code)
+      .verdict("txn-rw-register", { availability: null });
+  assert.equal(aborting(30), "right");
+  assert.match(aborting(11), /^availability/);
+});
+
+Deno.test("a set's later checks see late answers and late refusals", () => {
+  const script = new Script().ask(0, { type: "add", element: 1 }, null)
+    .ask(0, { type: "add", element: 2 }).ask(1, { type: "read" }, null)
+    .ask(0, { type: "read" }, { value: [1, 2] });
+  assert.equal(script.verdict("g-set"), "right");
+  Object.assign(script.requests[2], { outcome: "ok", answer: { value: [2, 2] }, answeredAt: 50 });
+  assert.match(script.verdict("g-set"), /^uniqueness: n1 showed 2 twice/);
+  Object.assign(script.requests[0], { outcome: "failed", answer: { code: 11 }, answeredAt: 60 });
+  assert.match(script.verdict("g-set"), /^integrity: n0 showed 1 .* refused/);
 });

@@ -415,3 +415,60 @@ Deno.test("nothing is checked while the last messages are in flight", () => {
       earlier.every(({ endedAt }) => endedAt - loadStartedAt < requestedAt + 0.01),
   );
 });
+
+/** For `unique-ids`: refuses the requests that a predicate selects by their number and time. */
+function refusing(isRefused) {
+  return () => {
+    let count = 0;
+    return ({ name, body, now, reply }) => {
+      if (body.type !== "generate") return;
+      reply(isRefused(++count, now) ? { type: "error", code: 11 } : { id: `${name} ${count}` });
+    };
+  };
+}
+
+Deno.test("without faults, every request must succeed once its node serves", () => {
+  const resultOf = (isRefused, options = {}) => {
+    const settings = { workload: "unique-ids", availability: null, ...options };
+    const { verdict, reason, warnings } = virtualRun(refusing(isRefused), settings);
+    return `${verdict} ${(reason ?? warnings[0])?.sentence}`;
+  };
+  const mostly = (count) => count % 4 > 0;
+  assert.match(resultOf(mostly), /^wrong \d+ of \d+ requests failed without any fault/);
+  assert.match(resultOf((count) => count === 9), /^wrong 3 of/);
+  assert.match(resultOf((_, now) => now < 500), /^right/);
+  assert.match(resultOf((_, now) => now < 800), /^inconclusive only/);
+  assert.match(resultOf(mostly, { availability: 0 }), /^right/);
+  assert.match(resultOf(mostly, { rules: "maelstrom" }), /^right .*without any fault/);
+  const plan = { stops: [{ process: 0, fromMs: 0, untilMs: 9 }] };
+  assert.match(resultOf(mostly, { plan }), /^right/);
+});
+
+Deno.test("a violation that nothing can undo ends the load", () => {
+  const counting = () => {
+    let id = 0;
+    return ({ body, reply }) => body.type === "generate" && reply({ id: id++ }) || undefined;
+  };
+  const options = { workload: "unique-ids", timeMs: 60_000, availability: 1 };
+  const { reason, record } = virtualRun(counting, options);
+  assert.equal(reason!.property, "uniqueness");
+  assert.ok(record.endedAt < 2000);
+  const slowly = { workload: "broadcast", timeMs: 3000, link: { delayMs: 900 } };
+  assert.ok(virtualRun(gossip, slowly).record.endedAt > 3000);
+});
+
+Deno.test("a total order passes only if messages were concurrent", () => {
+  const unordered = () => ({ name, body, others, send, reply }) => {
+    if (body.type === "multicast") {
+      for (const node of [name, ...others]) send(node, { type: "data", message: body.message });
+      reply();
+    }
+    if (body.type === "data") send("app", { type: "deliver", message: body.message });
+  };
+  const verdictOf = (options) =>
+    virtualRun(unordered, { workload: "multicast", ...options }).verdict;
+  assert.equal(verdictOf({}), "inconclusive");
+  assert.equal(verdictOf({ link: { delayMs: 1 }, rate: 2 }), "inconclusive");
+  assert.equal(verdictOf({ link: { delayMs: 40 } }), "wrong");
+  assert.equal(verdictOf({ order: ["fifo"] }), "right");
+});
