@@ -56,7 +56,7 @@ const documentedParser = merge(
     link: linkOption("Delay, loss and other faults of each IP packet"),
     latencyMs: declareOption(
       OPTION_PARSERS.latencyMs,
-      "The delay of a packet; a plain number is milliseconds (default: 0)",
+      "The delay of a packet; a plain number is milliseconds (default: 40 if an order is checked)",
     ),
     cuts: faultListOption(
       ...OPTION_PARSERS.cuts,
@@ -111,11 +111,12 @@ export const command: Command<TestOptions> = {
   description: [
     SUMMARY,
     "Log entries with the same text are the same message, so print each message's sender and " +
-    "number. Without --deliveries, a message that all logs lack goes unnoticed.",
+    "number. Without --deliveries, all hosts must send equally many. Total order passes only if " +
+    "several hosts send at the same time.",
     "A scenario describes programs with several roles, and what to type into them. Each of the " +
     "five assignments has one built in. See docs/sockets.md.",
-    "This is not a sandbox: no packet leaves the private network, but the programs run with your " +
-    "privileges.",
+    "Your own program runs with your rights, but no packet leaves the private network. --grade " +
+    "isolates the programs of a class.",
     EXIT_CODES,
   ],
   normalize: (args) => testCommand.normalize!(["sockets", ...args]),

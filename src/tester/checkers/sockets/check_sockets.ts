@@ -13,6 +13,7 @@ import { sum } from "../../../base/sum.ts";
 import { quoteEntry } from "../../../history/entry_text.ts";
 import type { Verdict as LogVerdict, Witness } from "../../../multicast/checkers/verdict.ts";
 import type { Finding } from "../../history/run_history.ts";
+import { hasConcurrentMessages } from "../../history/sockets/concurrency.ts";
 import type { Isolation } from "../../history/sockets/isolation.ts";
 import { idleMs, loggingHosts, silentMs, survivors } from "../../history/sockets/socket_history.ts";
 import { explainDuplicate } from "../advice.ts";
@@ -33,6 +34,7 @@ import {
   explainIncomparable,
   explainMissingEntries,
   explainProgramError,
+  explainSequentialSends,
   explainShortfallAfterCrash,
   explainSurplus,
   explainTimeLimit,
@@ -75,19 +77,45 @@ const OVERLOAD_ADVICE =
 const REPEAT_ADVICE = "Does every host deliver it twice? If messages may have the same text, say " +
   "with --deliveries N how many entries complete a log";
 
+const COUNT_ADVICE = "Say with --deliveries N how many entries complete a log";
+
 export function checkSocketRun(
   run: LoggedRun,
   comparison: CheckedDeliveries,
 ): Omit<CheckResult, "warnings"> & { readonly problem: SetUpProblem | null } {
   const collected = collectFindings(run, comparison).map((finding) => excuseOverload(run, finding));
   const problem = collected.some(isUnmet) ? findSetUpProblem(run) : null;
-  const findings = problem === null ? collected : excuseSetUp(run, collected, problem);
+  const excused = problem === null ? collected : excuseSetUp(run, collected, problem);
+  const findings = excused.some(isUnmet) ? excused : excused.map((each) => requireProof(run, each));
   const unmet = findings.filter(isUnmet);
   const violation = unmet.find(isPermanentViolation) ??
     unmet.find(({ outcome }) => outcome === "violated");
   if (violation !== undefined) return { verdict: "wrong", findings, reason: violation, problem };
   const reason = unmet.find(({ advice }) => advice === OVERLOAD_ADVICE) ?? unmet[0] ?? null;
   return { verdict: reason === null ? "right" : "inconclusive", findings, reason, problem };
+}
+
+/** Makes a property of equal logs inconclusive if a wrong program would have left them too. */
+function requireProof(run: LoggedRun, finding: Finding): Finding {
+  const { logs, claims: { deliveries, delaysMs } } = run;
+  if (finding.property === "total" && finding.isPromised && delaysMs !== null) {
+    const isInGroup = (host: number) => host < logs.length || run.claims.relays.includes(host);
+    const sends = run.network.sends.filter(({ from, to }) => isInGroup(from) && isInGroup(to));
+    const entryTimes = loggingHosts(run).map(({ log: { lineTimes } }, host) =>
+      lineTimes && logs[host]!.entries.map(({ line }) => lineTimes[line - 1]!)
+    );
+    if (hasConcurrentMessages(sends, delaysMs, entryTimes)) return finding;
+    const sentence = "no two hosts' messages were in flight at the same time, so even a program " +
+      "without ordering would have equal logs";
+    return inconclusiveFinding(finding, sentence, explainSequentialSends(run));
+  }
+  const isCountUnknown = deliveries === null && survivors(run).length === logs.length;
+  if (finding.property !== "agreement" || !isCountUnknown) return finding;
+  const count = logs[0]!.entries.length;
+  if (count % logs.length === 0) return finding;
+  const sentence = `each log has ${plural(count, "entry", "entries")}, so either all lack a ` +
+    `message, or the ${logs.length} hosts didn't send equally many`;
+  return inconclusiveFinding(finding, sentence, COUNT_ADVICE);
 }
 
 function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding[] {
@@ -119,6 +147,10 @@ function collectFindings(run: LoggedRun, comparison: CheckedDeliveries): Finding
     ...deliveries === null ? [] : [checkDeliveryCount(run, deliveries, logFindings)],
     ...checkFaults(run),
   ];
+  if (run.ending === "violation" && !findings.some(isPermanentViolation)) {
+    const sentence = "the run ended early, at a violation that the final logs don't confirm";
+    return [...findings, inconclusiveFinding(TERMINATION, sentence, "Repeat the test")];
+  }
   if (run.ending !== "timeLimit") return findings;
   const ending = run.claims.isEndless ? checkLiveness(run) : checkTermination(run);
   // The time limit explains other doubts, whereas other violations explain a stall.

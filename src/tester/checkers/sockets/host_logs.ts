@@ -41,6 +41,11 @@ export interface SocketClaims {
   readonly stallMs: Millis;
   /** The hosts that may relay messages, besides those with logs. */
   readonly relays: readonly number[];
+  /**
+   * The links' delays, by sender and then by receiver, if total order must be seen to hold for
+   * concurrent messages; otherwise null.
+   */
+  readonly delaysMs: readonly (readonly Millis[])[] | null;
   /** Of random faults, only one has to begin. */
   readonly hasRandomFaults: boolean;
   /** Whether each property is a check of a scenario, for which teachers give partial credit. */
@@ -63,6 +68,21 @@ export function countEntries(
 ): { entries: number; hasRepeats: boolean } {
   const texts = readEntryLog("", log, options).entries.map(({ text }) => text);
   return { entries: texts.length, hasRepeats: new Set(texts).size < texts.length };
+}
+
+/** Whether unfinished logs have a duplicate or a disorder that no further entry can undo. */
+export function hasPermanentViolation(
+  texts: readonly string[],
+  options: EntryOptions,
+  order: readonly ClaimedOrder[],
+): boolean {
+  const logs = texts.map((text, host) =>
+    readEntryLog(`${host}`, new TextEncoder().encode(text), { ...options, isPrefix: true })
+  );
+  const { verdicts } = checkEntries(buildEntryRun(logs, options.pattern));
+  return (["integrity", ...order] as const).some((property) =>
+    property !== "reliable" && verdicts[property].outcome === "violated"
+  );
 }
 
 /** Returns the lines of a log that match the pattern, which is what a script's checks see. */

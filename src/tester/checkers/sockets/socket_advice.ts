@@ -46,6 +46,16 @@ export function explainTimeLimit(run: LoggedRun): string | null {
   );
 }
 
+/** Suggests how to get concurrent messages. */
+export function explainSequentialSends({ hosts }: LoggedRun): string {
+  const remedy = hosts.every(({ address }) => address === hosts[0]!.address)
+    ? "Packets within a host have no delay: let the programs use the addresses in the file " +
+      "{machines}, and leave out --one-host"
+    : "Let several hosts send at once, or make the links slower than the pauses between their " +
+      "messages, as with --link delay=1s";
+  return `${remedy}. To check everything but the order, pass --order reliable`;
+}
+
 /** After a crash, nobody knows how many messages were sent. */
 export function explainShortfallAfterCrash(run: LoggedRun): string {
   return joinHints([

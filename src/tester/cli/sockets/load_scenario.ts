@@ -2,8 +2,13 @@
 
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import { commandScenario, onOneHost, type Scenario } from "../../protocol/sockets/scenario.ts";
-import { givenOptions, type TestFlags, type TestSpec } from "../test_options.ts";
-import { checkCommandExists, checkTest, resolveTestSize } from "../test_settings.ts";
+import { comparesLogs, givenOptions, type TestFlags, type TestSpec } from "../test_options.ts";
+import {
+  checkCommandExists,
+  checkTest,
+  ORDER_DELAY_MS,
+  resolveTestSize,
+} from "../test_settings.ts";
 import { ASSIGNMENT_SCENARIOS } from "./assignments.ts";
 import { type ParsedScenario, parseScenario, readScenario } from "./scenario_file.ts";
 
@@ -23,7 +28,10 @@ export async function loadScenario<Test extends TestSpec>(
   }
   const scenario = spec.oneHost ? onOneHost(parsed, address) : parsed;
   const hasChecks = scenario.script.some(({ kind }) => kind === "check");
-  const test = { ...withDefaults(spec, parsed.options), hosts: scenario.hosts, hasChecks };
+  const given = { ...withDefaults(spec, parsed.options), hosts: scenario.hosts, hasChecks };
+  const comparesOrders = comparesLogs(given) ||
+    scenario.script.some((step) => step.kind === "check" && step.sameOrder.length > 0);
+  const test = comparesOrders ? withDefaults(given, { link: { delayMs: ORDER_DELAY_MS } }) : given;
   checkTest(test);
   return { scenario, test };
 }

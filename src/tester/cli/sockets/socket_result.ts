@@ -47,6 +47,7 @@ const ENDINGS: Readonly<Record<LoggedRun["ending"], string>> = {
   role: "when the role that ends it had exited",
   deliveries: "when the running programs' logs had enough entries",
   script: "when the script was over",
+  violation: "at a violation that nothing could undo",
   error: "because of an error",
   timeLimit: "at its time limit",
 };
@@ -104,10 +105,19 @@ function socketClaims(test: SeededTest, settings: SocketRunSettings): SocketClai
     deliveries,
     stallMs,
     relays,
+    delaysMs: isTimedByScenario(settings.scenario)
+      ? null
+      : settings.network.links.map((links) => links.map(({ delayMs }) => delayMs)),
     hasRandomFaults: hasRandomFaults(test),
     givesCredit: hasScenario(test),
     unchecked: settings.scenario.unchecked,
   };
+}
+
+/** A scenario that types at the programs, or gives them one host, decides what is concurrent. */
+function isTimedByScenario({ roles, script }: SocketRunSettings["scenario"]): boolean {
+  return script.some(({ kind }) => kind === "type") ||
+    roles.some(({ log, input, guestOf }) => log !== null && (input.length > 0 || guestOf));
 }
 
 /** Adds the entries whose times are known to a transcript. */

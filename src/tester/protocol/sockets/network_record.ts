@@ -3,6 +3,7 @@
  * share an address, all their packets count for the first.
  */
 
+import type { Millis } from "../../../base/process.ts";
 import type { Flight, Traffic } from "../run_record.ts";
 import type { IpProtocol } from "./ip_packet.ts";
 
@@ -17,6 +18,8 @@ export interface NetworkRecord {
   readonly hosts: readonly HostTraffic[];
   /** The same counts, indexed by sender, then by receiver. */
   readonly links: readonly (readonly HostTraffic[])[];
+  /** The first packets with data. Times count from the start of the clock. */
+  readonly sends: readonly Send[];
   /** Datagrams and connection attempts to ports on which nothing listened. */
   readonly closedPorts: readonly FailedDestination[];
   /** Packets to addresses that no host has. */
@@ -36,6 +39,12 @@ export interface HostTraffic {
   sent: number;
   /** Without those to a closed port, and without broadcasts to a host that read no datagram. */
   received: number;
+}
+
+export interface Send {
+  readonly from: number;
+  readonly to: number;
+  readonly at: Millis;
 }
 
 export interface FailedDestination {

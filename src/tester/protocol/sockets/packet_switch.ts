@@ -150,7 +150,7 @@ export class PacketSwitch {
       traffic: this.#network.traffic,
       clockStartedAt: this.#clockStartedAt,
       hitFlightLimit: this.#flightCount > MAX_FLIGHTS,
-      ...this.#payloads.summarize(datagramsRead),
+      ...this.#payloads.summarize(datagramsRead, this.#clockStartedAt),
       closedPorts: [...this.#closedPorts.values()],
       unknownAddresses: [...this.#unknownAddresses.values()],
       overload: {
@@ -166,7 +166,7 @@ export class PacketSwitch {
   }
 
   #send(from: number, to: number, message: IpPacket, sentAt: Millis): void {
-    this.#payloads.countSent(from, to, message);
+    this.#payloads.countSent(from, to, message, sentAt);
     this.#countRefusal(to, message);
     const sighting = this.#watch?.inspect(from, to, message);
     if (sighting) this.#outbox.report(sighting);

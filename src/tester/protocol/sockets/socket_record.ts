@@ -14,10 +14,18 @@ import type { ScriptRecord } from "./script.ts";
  * - `role`: the role that ends the run had exited, and the logs had stopped growing.
  * - `deliveries`: every running program's log had the expected number of entries.
  * - `script`: the script was over, and its checks are all that the run is for.
+ * - `violation`: the logs had a violation that no further entry could undo.
  * - `error`: a program failed, exceeded a limit, or never got ready.
  * - `timeLimit`: none of these happened in time.
  */
-export type Ending = "exited" | "role" | "deliveries" | "script" | "error" | "timeLimit";
+export type Ending =
+  | "exited"
+  | "role"
+  | "deliveries"
+  | "script"
+  | "violation"
+  | "error"
+  | "timeLimit";
 
 /** A program has `exited` with code 0, has `failed` by itself, or was `crashed` by a fault. */
 export type ProgramState = "unstarted" | "running" | "exited" | "failed" | "crashed";

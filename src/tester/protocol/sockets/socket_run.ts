@@ -19,6 +19,7 @@ import type {
 } from "../../../base/fault_plan.ts";
 import { briefJson } from "../../../base/json_text.ts";
 import type { Millis } from "../../../base/process.ts";
+import { sumBy } from "../../../base/sum.ts";
 import { findErrorLine, findExceptions, hasUncaughtException } from "../crash_output.ts";
 import { type NodeAction, PauseCounts } from "../node_lifecycle.ts";
 import type { Diagnostic } from "../replies.ts";
@@ -38,6 +39,8 @@ export interface RunRules extends ScriptRules {
   readonly deliveries: number | null;
   /** Whether a pattern selects the logs' entries. */
   readonly hasPattern: boolean;
+  /** Whether these unfinished logs have a violation that nothing can undo. */
+  readonly hasPermanentViolation?: (logs: readonly string[]) => boolean;
 }
 
 export interface EntryCount {
@@ -84,6 +87,11 @@ const EXCHANGE_DELAYS = 4;
 const ROLE_GAP_MS = 100;
 /** A complete run continues for this time plus one exchange, so that late entries are seen. */
 const LINGER_MS = 500;
+/** After a violation, logs that are nearly complete get this time to show their other properties. */
+const VIOLATION_LINGER_MS = 2000;
+/** Growing logs are compared this often, and long ones less, so that packets aren't held up. */
+const COMPARISON_INTERVAL_MS = 500;
+const COMPARED_CHARS_PER_MS = 20;
 
 export class SocketRun {
   readonly #rules: RunRules;
@@ -101,6 +109,9 @@ export class SocketRun {
   #completeSince: Millis = Infinity;
   /** When a log last grew, a program exited, or a fault ended. */
   #lastActivityAt: Millis = 0;
+  #comparedAt: Millis = 0;
+  #nextComparisonAt: Millis = 0;
+  #violatedAt: Millis = Infinity;
   #activeCuts = 0;
   #ending: Ending | null = null;
   #nodeError: NodeError | null = null;
@@ -161,7 +172,8 @@ export class SocketRun {
 
   get deadline(): Millis {
     const scriptDueAt = this.#clockStartedAt === null ? null : this.#script?.deadline;
-    return Math.min(this.#schedule.nextDueAt, scriptDueAt ?? Infinity, this.#plannedEnd().at);
+    const endsAt = Math.min(this.#plannedEnd().at, this.#violationEndsAt);
+    return Math.min(this.#schedule.nextDueAt, scriptDueAt ?? Infinity, endsAt);
   }
 
   get scriptRecord(): Omit<ScriptRecord, "steps"> {
@@ -284,9 +296,26 @@ export class SocketRun {
       count.entries >= (this.#rules.deliveries ?? Infinity)
     );
     this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity;
+    if (this.#rules.comparesLogs && this.#clockStartedAt !== null) this.#compareLogs();
     const { ending, at } = this.#plannedEnd();
     if (liveLogs.length === 0 && this.#scriptEndedAt < Infinity) this.#ending ??= "exited";
     else if (at <= now) this.#ending ??= ending;
+    else if (this.#violationEndsAt <= now) this.#ending ??= "violation";
+  }
+
+  #compareLogs(): void {
+    const isDue = this.#now >= this.#nextComparisonAt && this.#lastActivityAt > this.#comparedAt;
+    if (!isDue || this.#violatedAt < Infinity) return;
+    const logs = this.#programs.filter((program) => hasLog(program) && program.state !== "crashed")
+      .map(({ id }) => this.#outbox.read(id, "log"));
+    if (this.#rules.hasPermanentViolation?.(logs)) this.#violatedAt = this.#now;
+    this.#comparedAt = this.#now;
+    this.#nextComparisonAt = this.#now + COMPARISON_INTERVAL_MS +
+      sumBy(logs, ({ length }) => length) / COMPARED_CHARS_PER_MS;
+  }
+
+  get #violationEndsAt(): Millis {
+    return Math.max(this.#violatedAt + VIOLATION_LINGER_MS, this.#scriptEndedAt);
   }
 
   get #exchangeMs(): Millis {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { EntryPattern } from "../../../../src/base/entry_pattern.ts";
+import { hasPermanentViolation } from "../../../../src/tester/checkers/sockets/host_logs.ts";
 import { expect, outcomesOf, scripted } from "./made_up_run.ts";
 
 const IDS = new EntryPattern("(?<sender>\\w):(?<seq>\\w)");
@@ -43,7 +44,7 @@ Deno.test("hosts must receive something, except for a sole sender", () => {
   expect("a b | a b", { traffic: "0!1 1!0" }, /^inconclusive protocol/);
   expect("a b | a b", { traffic: "0>1 1!0" }, /^inconclusive protocol: n0/);
   expect("a b | a b | a b", { traffic: "0>1 1>0 2!0" }, /^inconclusive protocol: n2/);
-  expect("a b | a b | a b", { traffic: "0>1 1>2" }, /^right/);
+  expect("a b | a b | a b", { traffic: "0>1 1>2", deliveries: 2 }, /^right/);
 });
 
 Deno.test("equal logs on both sides of a permanent partition don't pass", () => {
@@ -320,4 +321,60 @@ Deno.test("in a scenario, a duplicate or a gap doesn't also fail the count", () 
   assert.deepEqual(violated("a b | a"), ["agreement"]);
   assert.deepEqual(violated("a b c | a b"), ["agreement", "deliveries"]);
   assert.deepEqual(violated("a b | a", false), ["agreement", "deliveries"]);
+});
+
+Deno.test("without --deliveries, equal logs must have the same share for each host", () => {
+  expect("a b c | a b c", {}, /^inconclusive agreement: each log has 3 entries.*--deliveries/);
+  expect("a b c | a b c", { deliveries: 3 }, /^right/);
+  expect("a | a b c | a b c", { crashed: 0 }, /^right/);
+});
+
+/** Three hosts with links of 40 ms. In `sends`, "1@20" is a packet of n1 at 20 ms. */
+function timed(sends, lineTimes, delayMs = 40) {
+  const packets = sends.split(" ").map((send) => send.split("@").map(Number));
+  return {
+    delaysMs: Array(3).fill(Array(3).fill(delayMs)),
+    network: { sends: packets.map(([from, at]) => ({ from, to: (from + 1) % 3, at })) },
+    log: { lineTimes },
+  };
+}
+
+Deno.test("total order passes only if messages were concurrent", () => {
+  const logs = "a b c | a b c | a b c";
+  const unproven = /^inconclusive total: no two hosts' messages .*--link delay/;
+  const together = timed("0@0 1@10 2@20", [80, 90, 100]);
+  expect(logs, together, /^right/);
+  expect(logs, timed("0@0 1@10 2@20", null), /^right/);
+  const token = timed("0@0 1@90 2@180 0@270", [40, 130, 220]);
+  expect(logs, token, /^right/);
+  const inTurns = timed("0@0 1@1000 2@2000", [40, 1040, 2040]);
+  expect(logs, inTurns, unproven);
+  expect(logs, { ...inTurns, order: ["reliable"] }, /^right/);
+  expect("a b c | a c b | a b c", inTurns, /^wrong total/);
+  const oneSender = timed("0@0 0@1 0@2", [40, 41, 42]);
+  expect(logs, oneSender, unproven);
+  const afterHandshake = timed("0@0 1@1 2@2 0@1000 0@1001 1@2000", [1040, 1041, 2040]);
+  expect(logs, afterHandshake, unproven);
+  const acknowledged = timed("0@0 1@40 2@41 1@1000 0@1040 2@1041 2@2000", [80, 1080, 2080]);
+  expect(logs, acknowledged, unproven);
+  const withoutDelay = timed("0@0 1@0 2@0 0@0", [1, 1, 1], 0);
+  expect(logs, withoutDelay, unproven);
+  const oneHost = { ...together, oneHost: true, network: { loopbackPackets: [9] } };
+  expect(logs, oneHost, /^inconclusive total: .*leave out --one-host/);
+});
+
+Deno.test("only a disorder or a certain duplicate is permanent in unfinished logs", () => {
+  const isPermanent = (logs, order = "total", pattern?) =>
+    hasPermanentViolation(logs.replaceAll(" ", "\n").split("|"), { source: "output", pattern }, [
+      order,
+    ]);
+  assert.ok(isPermanent("a b |b a "));
+  assert.ok(isPermanent("a:1 a:1 |a:1 ", "reliable", IDS));
+  assert.ok(isPermanent("a:2 a:1 |a:1 ", "fifo", IDS));
+  assert.ok(!isPermanent("a b |b a ", "reliable"));
+  for (const logs of ["|", "a b |", "a b |a ", "a b a |a b ", "a a b |a a ", "a b |b a"]) {
+    assert.ok(!isPermanent(logs), logs);
+  }
+  expect("a b c | b a", { ending: "violation", deliveries: 9 }, /^wrong total/);
+  expect("a b | a b", { ending: "violation" }, /^inconclusive/);
 });

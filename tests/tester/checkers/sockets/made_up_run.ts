@@ -71,6 +71,7 @@ export function expect(logs, scene, expected) {
     },
     network: {
       ...createTraffic(hosts, scene.traffic),
+      sends: [],
       closedPorts: [],
       unknownAddresses: [],
       receiveBufferDrops: [],
@@ -85,6 +86,7 @@ export function expect(logs, scene, expected) {
     deliveries: null,
     stallMs: 10_000,
     relays: [],
+    delaysMs: null,
     comparesLogs: true,
     ...scene,
   });

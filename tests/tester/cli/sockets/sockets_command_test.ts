@@ -10,7 +10,8 @@ import { PYTHON } from "../python.ts";
 
 const PEER_FILE = fileURLToPath(new URL("peer.py", import.meta.url));
 const PEER = `${PYTHON.join(" ")} peer.py {name} {machines}`;
-const OPTIONS = "--link delay=5ms --time 60s";
+/** On a busy machine, the peers may start too far apart for their order to be tested. */
+const OPTIONS = "--link delay=5ms --time 60s --order reliable";
 const SCENARIO = JSON.stringify({
   roles: [
     { name: "helper", command: "sleep 600", log: "none" },
@@ -54,7 +55,7 @@ socketTest("a right program passes, and --out keeps logs that compare accepts", 
 });
 
 socketTest("disorder is wrong, isn't shrunk, and its command repeats it", async (cwd) => {
-  const args = `${OPTIONS} --peers 2 --runs 3 --pattern='-?says' --report r.html`;
+  const args = `--time 60s --peers 2 --runs 3 --pattern='-?says' --report r.html`;
   const { code, verdict } = await test(cwd, `${args} -- ${PEER} unordered debug`);
   assert.deepEqual([code, verdict.property, verdict.smallest], [3, "total", null]);
   assert.match(verdict.sentence, /n0 delivered "n0 says <b>2<\/b>" before/);
@@ -66,7 +67,7 @@ socketTest("disorder is wrong, isn't shrunk, and its command repeats it", async 
 socketTest("--deliveries ends a run, and missing delay and faults are reported", async (cwd) => {
   const { code, stderr } = await test(
     cwd,
-    `--peers 2 --deliveries 4 --crash 1@90s --max-time 80s -- ${PEER} endless`,
+    `--peers 2 --link delay=0ms --deliveries 4 --crash 1@90s --max-time 80s -- ${PEER} endless`,
   );
   assert.equal(code, 1, stderr);
   assert.match(stderr, /almost no delay/);

@@ -161,3 +161,18 @@ Deno.test("a program's record names its exception, whether or not it was caught"
   assert.deepEqual(recordOf(`${java}\n\tat A.run(A.java:3)\n`), [java, java]);
   assert.deepEqual(recordOf("IOError: retrying\n"), [undefined, "IOError: retrying"]);
 });
+
+Deno.test("a violation in the logs of hosts that haven't crashed ends a run", () => {
+  const endingOf = (crashes) => {
+    const { run, programs, until } = virtualRun({ roles: [PEERS] }, {
+      plan: { ...EMPTY_FAULT_PLAN, crashes },
+      hasPermanentViolation: (logs) => logs.includes("wrong"),
+    });
+    until(1000);
+    programs.logs[1] = "wrong";
+    run.handleLogGrowth(1, 1000);
+    return until();
+  };
+  assert.equal(endingOf([]), "violation 3000");
+  assert.equal(endingOf([{ process: 1, atMs: 500 }]), "timeLimit 6000");
+});
