@@ -8,7 +8,6 @@ import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
 export type { Rules, WorkloadName } from "../protocol/messages.ts";
 export type { InterimVerdict } from "../protocol/convergence.ts";
 export type { PacketBody } from "../protocol/sockets/ip_packet.ts";
-export { isFaultFree } from "../protocol/run_record.ts";
 export type * from "../protocol/run_record.ts";
 
 /** A line that a node wrote to stderr. */
@@ -109,4 +108,9 @@ export function injectedFaults(record: RunRecord): FaultSpan[] {
   // A run that failed before its first request may never have injected its faults.
   if (requests.length === 0 && record.nodeError !== null && !record.isPlanInjected) return [];
   return faults.filter(({ at }) => at <= endedAt).sort((a, b) => a.at - b.at);
+}
+
+/** Whether no fault is planned, and no message has been lost. */
+export function isFaultFree({ plan: { crashes, stops, cuts }, traffic }: RunRecord): boolean {
+  return crashes.length + stops.length + cuts.length + traffic.lost === 0;
 }

@@ -131,8 +131,3 @@ export interface RunRecord {
   readonly isReadOnce: boolean;
   readonly nodeError: NodeError | null;
 }
-
-/** Whether no fault is planned, and no message has been lost. */
-export function isFaultFree({ plan: { crashes, stops, cuts }, traffic }: RunRecord): boolean {
-  return crashes.length + stops.length + cuts.length + traffic.lost === 0;
-}

@@ -34,7 +34,7 @@ export function hasConcurrentMessages(
   return bursts.some((burst, i) => {
     // A host may deliver its own message just before it sends it.
     const isInBurst = (at: Millis): boolean =>
-      at + delayMs >= burst[0]!.at && at + delayMs < (bursts[i + 1]?.[0]!.at ?? Infinity);
+      at + delayMs >= burst[0]!.at && at + delayMs < (bursts[i + 1]?.[0]?.at ?? Infinity);
     return hasCompetingSenders(burst, delaysMs, entryTimes.length) &&
       entryTimes.some((times) => times === null || times.filter(isInBurst).length > 1);
   });
