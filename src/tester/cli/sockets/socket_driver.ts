@@ -7,7 +7,11 @@ import { quote } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../net/emulation/link_spec.ts";
 import { CommandError } from "../../../os/find_command.ts";
-import { countEntries, selectText } from "../../checkers/sockets/host_logs.ts";
+import {
+  countEntries,
+  hasPermanentViolation,
+  selectText,
+} from "../../checkers/sockets/host_logs.ts";
 import {
   executeSocketRun,
   type SocketRunResult,
@@ -166,6 +170,8 @@ function buildSettings(
     deliveries: test.endless ? null : test.deliveries ?? null,
     comparesLogs: comparesLogs(test),
     hasPattern: pattern !== undefined,
+    hasPermanentViolation: (logs) =>
+      hasPermanentViolation(logs, { source, pattern }, test.order ?? DEFAULTS.order),
     countEntries: (bytes) => countEntries(bytes, { source, pattern }),
     selectText: (bytes) => selectText(bytes, pattern),
   };
