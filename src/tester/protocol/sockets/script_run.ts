@@ -152,7 +152,8 @@ export class ScriptRun {
 
   *#perform(steps: readonly Step[]): Waiting {
     // Programs that start by themselves must meet a delay at once.
-    if (steps[0]?.kind !== "delay") yield* this.#settle();
+    const isUrgent = steps[0]?.kind === "delay" && steps.every(({ kind }) => kind !== "type");
+    if (!isUrgent) yield* this.#settle();
     this.#expectedSince = this.#now;
     for (const [index, step] of steps.entries()) {
       switch (step.kind) {

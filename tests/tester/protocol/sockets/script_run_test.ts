@@ -314,6 +314,9 @@ Deno.test("a script's first delay begins at once, for the hosts that it names", 
   const { until, actions } = scene([{ host: "p1", to: "p0", delay: "2s" }]);
   until(100);
   assert.equal(actions.at(-1), '0 {"kind":"delay","from":[1],"to":[0],"delayMs":2000}');
+  const typing = scene([{ host: "p", delay: "2s" }, ...TWO_LINES]);
+  typing.until();
+  assert.equal(typing.typed()[0], "550 type 0 a");
 });
 
 Deno.test("with mayLack, only the order of the words that have arrived counts", () => {
