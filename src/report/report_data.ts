@@ -31,6 +31,8 @@ export interface ReportData {
   readonly listedRun?: ListedRun;
   /** The test run of a user's program; only present in a report of `mpcomm test`. */
   readonly testRun?: object;
+  /** The file name of the class's index, beside this page; only present with `test --grade`. */
+  readonly classIndex?: string;
   /** The judged histories; only present in a report of `mpcomm judge`. */
   readonly historyReport?: object;
 }

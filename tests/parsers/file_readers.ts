@@ -42,6 +42,7 @@ import { parseNodeNames } from "../../src/tester/cli/nodes_file.ts";
 import { parseRoster } from "../../src/tester/cli/roster.ts";
 import { parseScenario } from "../../src/tester/cli/sockets/scenario_file.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
+import { GradeSheet } from "../../src/tester/report/class_csv.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
 import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE_READER, VOTES } from "./file_parsers.ts";
 import { JEPSEN_HISTORIES } from "./jepsen_histories.ts";
@@ -183,6 +184,12 @@ export const FILE_READERS: readonly FileReader[] = [
       const options = parseOptions(testCommand, ["--grade", "/f"]);
       return withoutLines(await parseRoster(textOf(bytes), "/f", undefined, options, refuse));
     },
+  },
+  {
+    what: "a class's grades",
+    sources: ["tester/cli/class_files.ts"],
+    samples: [["table", "name,right,tests,echo\nAda,1,1,right\nZoé,0,1,wrong\n", "no newlines"]],
+    read: (bytes) => new GradeSheet(textOf(bytes)).listRows(),
   },
   {
     what: "a list of nodes",

@@ -1,5 +1,6 @@
 /** Writes report files, after checking that they won't overwrite anything else. */
 
+import { join } from "node:path";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed, sendReportToLab } from "../../cli/lab_relay.ts";
 import { undoOnFailure } from "../../cli/rollback.ts";
@@ -51,6 +52,12 @@ export async function checkOutputFile(
     throw inputError(error, option, `Cannot write ${file}: ${describeFileError(error)}`);
   }
   await fileType.prepare?.();
+}
+
+/** Returns the name of a folder's index page. An `index.html` that isn't mpcomm's is never replaced. */
+export function chooseIndexFile(folder: string): Promise<string> {
+  return checkOverwritable(join(folder, "index.html"), "--report", REPORT_FILE_TYPE)
+    .then(() => "index.html", () => "mpcomm-index.html");
 }
 
 /** Throws if the file has content that mpcomm didn't write. Returns whether the file exists. */

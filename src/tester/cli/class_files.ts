@@ -1,139 +1,144 @@
 /**
- * Writes the index page and the CSV file of a class into the folder of its reports, or else into
- * that of its histories.
+ * Merges a grading into the class's files, in the folder of its reports or else of its histories.
  *
- * The folder may hold a teacher's own `index.html` or `grades.csv`, or even the roster under that
- * name. Such a file stays as it is, and ours gets another name.
+ * A hidden file has the results of all gradings in the folder. The index page is built from them,
+ * and they tell the teacher's edits in the CSV file from mpcomm's own text.
  */
 
-import { rm } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { escapeControls } from "../../cli/quote.ts";
+import { escapeControls, quote } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
+import { tryLockPath } from "../../os/file_lock.ts";
 import { SHAREABLE } from "../../os/file_modes.ts";
-import { describeFileError } from "../../os/files.ts";
+import { describeFileError, readTextFile, resolvePath, withErrorLocation } from "../../os/files.ts";
 import { loadReportAssets } from "../../report/cli/report_assets.ts";
-import { HTML_PREFIX } from "../../report/html_prefix.ts";
-import { CSV_PREFIX, formatClassCsv } from "../report/class_csv.ts";
-import { type ClassIndex, renderClassIndex } from "../report/class_index.ts";
-import { type ClassResults, countVerdicts } from "../report/class_results.ts";
+import { checkOutputFile, chooseIndexFile, makeOutputFolder } from "../../report/cli/write_report.ts";
+import { GradeSheet } from "../report/class_csv.ts";
+import { renderClassIndex } from "../report/class_index.ts";
+import type { ClassResults } from "../report/class_results.ts";
+import { Gradebook } from "../report/gradebook.ts";
 
-interface FileKind {
-  /** The usual name, and the one that is used if another file has it. No report has these names. */
-  readonly names: readonly [string, string];
-  /** The start of every such file that mpcomm writes. */
-  readonly prefix: string;
-}
+const CSV_FILE = "grades.csv";
+const GRADEBOOK_FILE = ".mpcomm-grades.json";
+const MAX_FILE_BYTES = 2 ** 26;
 
-const INDEX: FileKind = { names: ["index.html", "mpcomm-index.html"], prefix: HTML_PREFIX };
-const CSV: FileKind = { names: ["grades.csv", "mpcomm-grades.csv"], prefix: CSV_PREFIX };
-
-export class ClassFiles {
+export class ClassFiles implements Disposable {
+  readonly gradebook: Gradebook;
   readonly #folder: string;
-  /** The option that named the folder. */
-  readonly #option: string;
-  readonly #roster: string;
+  readonly #lock: Disposable;
   readonly #terminal: Terminal;
 
-  constructor(folder: string, option: string, roster: string, terminal: Terminal) {
+  /**
+   * Creates and locks the folder, and reads the earlier results.
+   *
+   * @param option The option that named the folder.
+   * @param names The students who will be graded.
+   * @throws {UsageError} If the folder is in use, or a file can't be merged or written.
+   */
+  static async open(
+    folder: string,
+    option: string,
+    roster: string,
+    names: readonly string[],
+    terminal: Terminal,
+  ): Promise<ClassFiles> {
+    await makeOutputFolder(folder, option, terminal);
+    using cleanup = new DisposableStack();
+    const lock = cleanup.use(tryLockPath(folder));
+    if (lock === null) throw new UsageError(`${option}: another grading is writing to ${folder}`);
+    const csvPath = join(folder, CSV_FILE);
+    if (resolvePath(csvPath) === resolvePath(roster)) {
+      throw new UsageError(`${option}: ${csvPath} is for the grades, so rename the class file`);
+    }
+    await checkOutputFile(join(folder, await chooseIndexFile(folder)), option);
+    await checkOutputFile(csvPath, option, { prefix: "", name: "a CSV file" });
+    const gradebook = await readGradebook(folder, names).catch((error) => {
+      const message = `${error.message}. Correct the file or move it away; nobody was graded`;
+      throw inputError(error, option, message);
+    });
+    cleanup.move();
+    return new ClassFiles(gradebook, folder, lock, terminal);
+  }
+
+  private constructor(gradebook: Gradebook, folder: string, lock: Disposable, terminal: Terminal) {
+    this.gradebook = gradebook;
     this.#folder = folder;
-    this.#option = option;
-    this.#roster = roster;
+    this.#lock = lock;
     this.#terminal = terminal;
   }
 
   /**
-   * Removes the files of an earlier grading. Call it before the first test, so that they can't pass
-   * for the new results, however this grading ends.
+   * Writes the gradebook's results.
    *
-   * @throws {UsageError} If there is no name left for a file, or an old one can't be removed.
+   * @throws {Error} If a file can't be written. If it is the CSV file, the next grading catches up.
    */
-  async clear(): Promise<void> {
-    await loadReportAssets(); // If the index can't be built, fail before the class is graded.
-    await this.#choosePath(CSV);
-    await this.#choosePath(INDEX);
-    for (const { names, prefix } of [CSV, INDEX]) {
-      for (const path of names.map((name) => join(this.#folder, name))) {
-        if (await this.#isForeign(path, prefix)) continue;
-        await rm(path, { force: true }).catch((error) => {
-          const message = `Cannot remove ${path}: ${describeFileError(error)}`;
-          throw inputError(error, this.#option, message);
-        });
-      }
-    }
-  }
-
-  /**
-   * Writes the index page and, only if all tests were graded, the CSV file.
-   *
-   * @throws {Error} If writing fails. No CSV file is left in that case.
-   */
-  async write(results: ClassResults, provenance: ClassIndex["provenance"]): Promise<void> {
-    const isComplete = results.students.every((each) => countVerdicts(each, "not graded") === 0);
-    const indexPath = await this.#choosePath(INDEX);
-    const csvPath = isComplete ? await this.#choosePath(CSV) : null;
-    const { style } = await loadReportAssets();
-    const page = renderClassIndex({
-      columns: results.columns,
-      students: results.students.map((each) => ({ ...each, name: escapeControls(each.name) })),
-      title: `Grades: ${escapeControls(basename(this.#roster))}`,
-      csvFile: csvPath && basename(csvPath),
-      provenance,
-    }, style);
-    if (csvPath !== null) writeFile(csvPath, formatClassCsv(results));
+  async write(): Promise<void> {
+    const gradebookPath = join(this.#folder, GRADEBOOK_FILE);
+    writeFile(gradebookPath, this.gradebook.format());
+    await this.#writeIndex(this.gradebook.results);
+    const csvPath = join(this.#folder, CSV_FILE);
+    let sheet: GradeSheet;
     try {
-      writeFile(indexPath, page);
-    } catch (error) {
-      if (csvPath !== null) await rm(csvPath, { force: true });
-      throw error;
+      sheet = await readSheet(csvPath, []); // The teacher may have edited it meanwhile.
+      this.gradebook.mergeInto(sheet, !existsSync(csvPath));
+      writeFile(csvPath, sheet.format());
+    } catch (cause) {
+      const remedy = "The index has the new results, and the next grading adds them to this file";
+      throw new Error(`${(cause as Error).message}. ${remedy}`, { cause });
     }
-    this.#announce("Index", indexPath, INDEX);
-    if (csvPath !== null) this.#announce("CSV", csvPath, CSV);
-    else this.#terminal.warn("no CSV file was written, because not all tests were graded");
-  }
-
-  #announce(label: string, path: string, { names: [usualName] }: FileKind): void {
-    if (basename(path) !== usualName) {
+    writeFile(gradebookPath, this.gradebook.format());
+    for (const { name, title, edit, result } of sheet.conflicts) {
       this.#terminal.warn(
-        `${join(this.#folder, usualName)} wasn't written by mpcomm, or was edited: it is kept, ` +
-          `and the new file is ${basename(path)}`,
+        `${escapeControls(`${name}, ${title}`)}: ${CSV_FILE} keeps your ${quote(edit)}, and has ` +
+          `the new ${quote(result)} in the column "regrading"`,
       );
     }
-    this.#terminal.print(`${label}: ${path}`);
+    this.#terminal.print(`CSV: ${csvPath}`);
   }
 
-  async #choosePath({ names, prefix }: FileKind): Promise<string> {
-    const paths = names.map((name) => join(this.#folder, name));
-    for (const path of paths) if (!await this.#isForeign(path, prefix)) return path;
-    throw new UsageError(
-      `${this.#option}: ${paths.join(" and ")} already exist and aren't mpcomm's, so they won't ` +
-        "be overwritten",
-    );
+  [Symbol.dispose](): void {
+    this.#lock[Symbol.dispose]();
   }
 
-  /** Whether something is at this path that mpcomm isn't known to have written. */
-  async #isForeign(path: string, prefix: string): Promise<boolean> {
-    try {
-      if (!(await Deno.lstat(path)).isFile) return true;
-      const roster = await Deno.realPath(this.#roster).catch(() => null); // It may be a pipe.
-      if (await Deno.realPath(path) === roster) return true;
-      const expected = new TextEncoder().encode(prefix);
-      const actual = new Uint8Array(expected.length);
-      using file = await Deno.open(path);
-      await file.read(actual);
-      return expected.some((byte, i) => byte !== actual[i]);
-    } catch (error) {
-      return !(error instanceof Deno.errors.NotFound);
-    }
+  async #writeIndex({ columns, students }: ClassResults): Promise<void> {
+    const path = join(this.#folder, await chooseIndexFile(this.#folder));
+    const index = {
+      columns,
+      students: students.map((each) => ({ ...each, name: escapeControls(each.name) })),
+      title: `Grades: ${escapeControls(basename(resolve(this.#folder)))}`,
+      hasPage: (page: string) => existsSync(join(this.#folder, page)),
+      csvFile: CSV_FILE,
+      version: BUILD_DESCRIPTION,
+    };
+    writeFile(path, renderClassIndex(index, (await loadReportAssets()).style));
+    this.#terminal.print(`Index: ${path}`);
   }
 }
 
-/** Writes a file whole or not at all. */
+async function readGradebook(folder: string, names: readonly string[]): Promise<Gradebook> {
+  const sheet = await readSheet(join(folder, CSV_FILE), names);
+  const path = join(folder, GRADEBOOK_FILE);
+  if (!existsSync(path)) return Gradebook.fromRows(sheet.listRows());
+  const text = await readTextFile(path, MAX_FILE_BYTES);
+  return withErrorLocation(path, () => Gradebook.parse(text));
+}
+
+async function readSheet(path: string, names: readonly string[]): Promise<GradeSheet> {
+  const text = existsSync(path) ? await readTextFile(path, MAX_FILE_BYTES) : "";
+  const sheet = withErrorLocation(path, () => new GradeSheet(text));
+  const name = names.find((each) => sheet.countRows(each) > 1);
+  if (name !== undefined) throw new SyntaxError(`${path}: ${quote(name)} has several rows`);
+  return sheet;
+}
+
+/** Writes a file, or the target of a link, whole or not at all. */
 function writeFile(path: string, contents: string): void {
   try {
-    replaceDurably(path, contents, { newFileMode: SHAREABLE });
+    replaceDurably(resolvePath(path), contents, { newFileMode: SHAREABLE });
   } catch (error) {
     throw new Error(`Cannot write ${path}: ${describeFileError(error)}`, { cause: error });
   }

@@ -4,28 +4,30 @@
  */
 
 import { rm } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { plural } from "../../base/plural.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable } from "../../cli/topology_file.ts";
-import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { makeTemporaryFolder } from "../../os/files.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
-import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../text/table.ts";
 import { findErrorLine } from "../protocol/crash_output.ts";
 import {
   type ClassResults,
   countVerdicts,
   describeUnchecked,
+  isVerdict,
   type TestResult,
 } from "../report/class_results.ts";
+import { Gradebook } from "../report/gradebook.ts";
 import type { ClassFiles } from "./class_files.ts";
 import { type Grade, openGrader } from "./grade_submission.ts";
 import { openGradingQueue } from "./grading_queue.ts";
+import type { OutFolder } from "./out_folder.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import { findSubmissionFiles } from "./submission_files.ts";
@@ -45,6 +47,42 @@ const STDERR_PROPERTIES: ReadonlySet<string | null> = new Set([
 
 const CHECK_VERDICTS = { holds: "right", violated: "wrong", inconclusive: "inconclusive" } as const;
 
+/**
+ * The options that say what a program must do, and in which network. If they differ from those of
+ * an earlier grading in the same folder, it is another test. More time or more runs make none.
+ */
+const DEFINING_FIELDS: readonly (keyof TestFlags)[] = [
+  "scenario",
+  "assignment",
+  "order",
+  "uniform",
+  "isolation",
+  "rules",
+  "maxMsgsPerOp",
+  "maxMedianLatencyMs",
+  "maxLatencyMs",
+  "topology",
+  "link",
+  "faults",
+  "nemesis",
+];
+
+type Outcome = Omit<Grade, "verdict"> & { readonly verdict: Grade["verdict"] | "not handed in" };
+
+const NOT_HANDED_IN: Outcome = {
+  verdict: "not handed in",
+  property: null,
+  sentence: null,
+  advice: null,
+  stderr: [],
+  runs: 0,
+  seed: null,
+  command: null,
+  report: null,
+  out: null,
+  warnings: [],
+};
+
 /** Grades the submissions in a roster and returns the exit code. */
 export async function runGrade(
   file: string,
@@ -63,45 +101,80 @@ export async function runGrade(
     await loadTestTopology({ topology }, warn);
   }
   const gradeSubmission = await openGrader(options);
-  const queue = await openGradingQueue(submissions, options, terminal);
-  // Every test needs a temporary folder. Without one, fail before the old results are removed.
+  const present = submissions.filter((each) => files.get(each)!.absence === null);
+  const queue = await openGradingQueue(present, options, terminal);
+  // Every test needs a temporary folder. Without one, fail before anybody is graded.
   await Deno.remove(makeTemporaryFolder());
-  if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
-  const reportPaths = assignPaths(submissions, options.report, ".html");
-  const outPaths = assignPaths(submissions, options.out, "");
+  using classFiles = await openClassFiles(file, submissions, options, terminal);
+  const gradebook = classFiles?.gradebook ?? new Gradebook();
+  const definition = describeDefinition(options);
+  const places = new Map(
+    submissions.map((each) => [each, gradebook.place(each.name, each.column, definition)]),
+  );
+  const listPaths = (folder: string | undefined, extension: string) =>
+    new Map(
+      folder === undefined
+        ? []
+        : submissions.map((each) => [each, join(folder, places.get(each)!.stem + extension)]),
+    );
+  const reportPaths = listPaths(options.report, ".html");
+  const outPaths = listPaths(options.out, "");
   for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
-  const classFiles = await openClassFiles(file, options, terminal);
-  await clearOutFolders([...outPaths.values()], terminal);
-  await classFiles?.clear();
+  for (const outPath of outPaths.values()) (await openOutFolder(outPath, terminal))[Symbol.dispose]();
   using signals = catchSignals({ terminal });
   terminal.print(
-    `Grading ${plural(submissions.length, "test")}, ${queue.pace}, all from seed ${seed}.`,
+    `Grading ${plural(present.length, "test")}, ${queue.pace}, all from seed ${seed}.`,
   );
-  const grades = new Map<Submission, Grade>();
+  const grades = new Map<Submission, Outcome>();
   const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
-  const runTest = (submission: Submission, stop: AbortSignal): Promise<Grade> =>
-    gradeSubmission(
-      submission,
-      files.get(submission)!,
-      reportPaths.get(submission) ?? null,
-      outPaths.get(submission) ?? null,
-      stop,
-    );
-  await queue.run(runTest, (submission, grade) => {
-    const { name, column, folder, test: { workload } } = submission;
+  const runTest = async (submission: Submission, stop: AbortSignal): Promise<Grade> => {
+    const reportPath = reportPaths.get(submission) ?? null;
+    const outPath = outPaths.get(submission) ?? null;
+    const oldReport = reportPath && await Deno.readFile(reportPath).catch(() => null);
+    const grade = await gradeSubmission(submission, files.get(submission)!, reportPath, outPath, stop);
+    // An interrupted test reports on the runs that it has finished, but its old grade stays.
+    if (stop.aborted && oldReport) await Deno.writeFile(reportPath, oldReport);
+    return grade;
+  };
+  const onGraded = (submission: Submission, grade: Outcome): void => {
+    const { name, folder, test: { workload } } = submission;
+    const { column } = places.get(submission)!;
     grades.set(submission, grade);
     for (const text of grade.warnings) terminal.warn(escapeControls(`${name}, ${column}: ${text}`));
     terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
     showProgress();
-  }, signals.stop);
-  const results = collectResults(submissions, grades);
-  terminal.result(formatResults(results, terminal));
-  // If no test could even start, the machine is at fault: write nothing, and keep the old reports.
-  if (!grades.values().some(({ seed, verdict }) => seed !== null || verdict !== "inconclusive")) {
-    return signals.exitCode(EXIT_FAILURE);
+  };
+  for (const [submission, { absence }] of files) {
+    if (absence !== null) onGraded(submission, { ...NOT_HANDED_IN, sentence: absence });
   }
-  await removeStaleReports(reportPaths, grades);
+  await queue.run(runTest, onGraded, signals.stop);
+  const command = gradingCommandLine(file, { ...options, seed });
+  const table = new Gradebook();
+  for (const [submission, { column }] of places) {
+    table.set(submission.name, column, { ...toResult(submission, grades.get(submission)), command });
+  }
+  terminal.result(formatResults(table.results, terminal));
+  // If no test could even start, the machine is at fault: write nothing, and keep the old reports.
+  if (grades.values().every(hasFailedToStart)) return signals.exitCode(EXIT_FAILURE);
+  for (const [submission, { column }] of places) {
+    const { name } = submission;
+    const grade = grades.get(submission);
+    const earlier = gradebook.find(name, column)?.verdict;
+    if (earlier !== undefined && !replaces(grade, earlier)) {
+      const cause = grade?.verdict === "not handed in" ? grade.verdict : "not graded";
+      terminal.warn(escapeControls(`${name}, ${column}: ${cause} this time, so it stays ${earlier}`));
+      continue;
+    }
+    gradebook.set(name, column, table.find(name, column)!);
+    // Old files that this grading didn't overwrite would contradict the result.
+    const [reportPath, outPath] = [reportPaths.get(submission), outPaths.get(submission)];
+    if (reportPath !== undefined && grade?.report === null) await rm(reportPath, { force: true });
+    if (outPath !== undefined && grade?.runs === 0) {
+      using folder = await openOutFolder(outPath, terminal);
+      folder.clear();
+    }
+  }
   const missingReports = [...reportPaths].filter(([submission]) =>
     isReportMissing(grades.get(submission))
   );
@@ -112,33 +185,53 @@ export async function runGrade(
     isOutMissing(grades.get(submission))
   );
   for (const [, outPath] of failedOutPaths) terminal.error(`--out: Cannot write to ${outPath}`);
-  if (missingReports.length > 0) return signals.exitCode(EXIT_FAILURE);
+  await classFiles?.write();
+  if (missingReports.length > 0 || failedOutPaths.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
+  if (options.out !== undefined) terminal.print(`Histories and logs: ${options.out}`);
   if (classFiles === null) {
     terminal.print(
       "\nFor a report on each test, an index page and a CSV file, add --report FOLDER.",
     );
-  } else {
-    const command = gradingCommandLine(file, { ...options, seed });
-    await classFiles.write(results, { version: BUILD_DESCRIPTION, command });
   }
-  if (failedOutPaths.length > 0) return signals.exitCode(EXIT_FAILURE);
-  if (options.out !== undefined) terminal.print(`Histories and logs: ${options.out}`);
-  const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
-  const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
-  return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+  const verdicts = [...grades.values()].map(({ verdict }) => verdict);
+  if (verdicts.includes("wrong")) return signals.exitCode(EXIT_CODES.wrong);
+  const isAllRight = verdicts.every((verdict) => verdict === "right");
+  return signals.exitCode(EXIT_CODES[isAllRight ? "right" : "inconclusive"]);
 }
 
-/** Returns the writer of the index page and the CSV file, or null if they have no folder. */
+/** Returns the index page and the CSV file, or null if they have no folder. */
 async function openClassFiles(
   roster: string,
+  submissions: readonly Submission[],
   { report, out }: TestOptions,
   terminal: Terminal,
 ): Promise<ClassFiles | null> {
   const folder = report ?? out;
   if (folder === undefined) return null;
   const { ClassFiles } = await import("./class_files.ts");
-  return new ClassFiles(folder, report === undefined ? "--out" : "--report", roster, terminal);
+  const option = report === undefined ? "--out" : "--report";
+  return await ClassFiles.open(folder, option, roster, submissions.map(({ name }) => name), terminal);
+}
+
+/** Formats the defining options. The scenario's path doesn't depend on the working folder. */
+function describeDefinition(options: TestOptions): string {
+  const base = dirname(resolve(options.report ?? options.out ?? "pages"));
+  const flags = { ...options, scenario: options.scenario && relative(base, options.scenario) };
+  return commandLine(
+    formatFlags(Object.fromEntries(DEFINING_FIELDS.map((field) => [field, flags[field]]))),
+  );
+}
+
+function hasFailedToStart({ seed, verdict }: Outcome): boolean {
+  return seed === null && verdict === "inconclusive";
+}
+
+/** A test that didn't take place replaces no other verdict. */
+function replaces(grade: Outcome | undefined, earlier: TestResult["verdict"]): boolean {
+  if (grade === undefined) return earlier === "not graded";
+  const hasTakenPlace = grade.verdict !== "not handed in" && !hasFailedToStart(grade);
+  return hasTakenPlace || !isVerdict(earlier) || earlier === grade.verdict;
 }
 
 /** Warns about the command line's options that apply to none of the roster's workloads. */
@@ -167,72 +260,21 @@ function gradingCommandLine(file: string, options: TestOptions): string {
   ]);
 }
 
-/** Removes old reports that this grading didn't overwrite: they would contradict the table. */
-async function removeStaleReports(
-  reportPaths: ReadonlyMap<Submission, string>,
-  grades: ReadonlyMap<Submission, Grade>,
-): Promise<void> {
-  for (const [submission, reportPath] of reportPaths) {
-    if (grades.get(submission)?.report !== reportPath) await rm(reportPath, { force: true });
-  }
-}
-
 /** Returns whether a test finished at least one run but wrote no report, which it always should. */
-function isReportMissing(grade: Grade | undefined): boolean {
+function isReportMissing(grade: Outcome | undefined): boolean {
   return grade !== undefined && grade.runs > 0 && grade.report === null;
 }
 
-function isOutMissing(grade: Grade | undefined): boolean {
+function isOutMissing(grade: Outcome | undefined): boolean {
   return grade !== undefined && grade.runs > 0 && grade.out === null;
 }
 
-/** Removes an earlier grading's histories and logs, once all folders have proved usable. */
-async function clearOutFolders(paths: readonly string[], terminal: Terminal): Promise<void> {
-  if (paths.length === 0) return;
+async function openOutFolder(path: string, terminal: Terminal): Promise<OutFolder> {
   const { OutFolder } = await import("./out_folder.ts");
-  for (const path of paths) (await OutFolder.open(path, terminal))[Symbol.dispose]();
-  for (const path of paths) {
-    using folder = await OutFolder.open(path, terminal);
-    folder.clear();
-  }
+  return await OutFolder.open(path, terminal);
 }
 
-/** Assigns each test a path in a folder. The names are unique even on case-insensitive file systems. */
-function assignPaths(
-  submissions: readonly Submission[],
-  folder: string | undefined,
-  extension: string,
-): Map<Submission, string> {
-  const counts = new Map<string, number>();
-  return new Map(
-    folder === undefined ? [] : submissions.map((submission) => {
-      const name = [...submission.name.replace(/[^\p{L}\p{N}]+/gu, "_")].slice(0, 50).join("");
-      const stem = `${name}-${submission.test.workload}`;
-      // Going through upper case also equates letters such as ß and ss, or σ and ς.
-      const foldedStem = stem.toLowerCase().toUpperCase().normalize();
-      const count = (counts.get(foldedStem) ?? 0) + 1;
-      counts.set(foldedStem, count);
-      return [submission, join(folder, `${stem}${count === 1 ? "" : `-${count}`}${extension}`)];
-    }),
-  );
-}
-
-function collectResults(
-  submissions: readonly Submission[],
-  grades: ReadonlyMap<Submission, Grade>,
-): ClassResults {
-  return {
-    columns: [...new Set(submissions.map(({ column }) => column))],
-    students: [...Map.groupBy(submissions, ({ name }) => name)].map(([name, ownSubmissions]) => ({
-      name,
-      results: new Map(
-        ownSubmissions.map((each) => [each.column, toResult(each, grades.get(each))]),
-      ),
-    })),
-  };
-}
-
-function toResult({ column, classColumn }: Submission, grade: Grade | undefined): TestResult {
+function toResult({ column, classColumn }: Submission, grade: Outcome | undefined): TestResult {
   if (grade === undefined) {
     return { verdict: "not graded", reason: null, page: null, checks: new Map(), warnings: [] };
   }
@@ -248,7 +290,7 @@ function toResult({ column, classColumn }: Submission, grade: Grade | undefined)
   };
 }
 
-function describeReason(grade: Grade): string {
+function describeReason(grade: Outcome): string {
   const { verdict, property, sentence, advice, stderr, checks = [] } = grade;
   const otherFailures = checks
     .filter((check) => check.details.length > 0 && check.sentence !== sentence)
@@ -269,7 +311,7 @@ function formatResults({ columns, students }: ClassResults, terminal: Terminal):
     const cells = columns.map((column) => {
       const verdict = student.results.get(column)?.verdict;
       if (verdict === undefined) return "-";
-      return verdict === "not graded" ? verdict : styleVerdict(verdict, terminal);
+      return isVerdict(verdict) ? styleVerdict(verdict, terminal) : verdict;
     });
     const score = `${countVerdicts(student, "right")} of ${student.results.size}`;
     return [escapeControls(student.name), ...cells, score];

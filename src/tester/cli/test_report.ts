@@ -1,9 +1,11 @@
 /** Builds the report of a test run. If it has deliveries, it includes the same diagrams as `compare`. */
 
+import { basename, dirname } from "node:path";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
 import { buildRunSummary } from "../../multicast/cli/summarize_run.ts";
 import { ownVariable } from "../../os/environment.ts";
+import { chooseIndexFile } from "../../report/cli/write_report.ts";
 import {
   type MulticastRunReport,
   REPORT_FORMAT,
@@ -29,7 +31,9 @@ export async function buildTestReport(
   const summary = summarizeRun(run);
   const deliveries = run.checkDeliveries();
   const student = ownVariable(STUDENT_VARIABLE);
-  const title = `${test.workload}: ${describeProgram(test)}`;
+  // Grading makes the path absolute, and the teacher's folders mean nothing to a student.
+  const scenario = test.scenario && basename(test.scenario);
+  const title = `${test.workload}: ${describeProgram({ ...test, scenario })}`;
   const testRun = buildTestRunReport({
     ...run,
     stderrExcerpt: stderrLines(run),
@@ -40,6 +44,7 @@ export async function buildTestReport(
   return {
     format: REPORT_FORMAT,
     title: student === undefined ? title : `${student}, ${title}`,
+    ...student !== undefined && { classIndex: await chooseIndexFile(dirname(file)) },
     provenance: {
       version: BUILD_DESCRIPTION,
       // A student's command must not overwrite the graded report.

@@ -3,11 +3,11 @@
 import { plural } from "../../base/plural.ts";
 import { sum } from "../../base/sum.ts";
 import { escapeHtml, renderStaticHtml } from "../../report/html_report.ts";
-import type { ReportData } from "../../report/report_data.ts";
 import {
   type ClassResults,
   countVerdicts,
   describeUnchecked,
+  isVerdict,
   listCheckColumns,
   type StudentResults,
   type TestResult,
@@ -15,9 +15,11 @@ import {
 
 export interface ClassIndex extends ClassResults {
   readonly title: string;
-  /** The name of the CSV file beside the page; null if there is none. */
-  readonly csvFile: string | null;
-  readonly provenance: Pick<ReportData["provenance"], "version" | "command">;
+  /** Whether a report is still in the folder. */
+  hasPage(page: string): boolean;
+  /** The name of the CSV file beside the page. */
+  readonly csvFile: string;
+  readonly version: string;
 }
 
 const STYLE = `
@@ -34,8 +36,11 @@ bdi { overflow-wrap: anywhere; }
 `;
 
 export function renderClassIndex(index: ClassIndex, reportStyle: string): string {
-  const { title, students, provenance: { version, command } } = index;
-  const reasons = students.flatMap(renderReasons);
+  const { title, students, version } = index;
+  const commands = new Set(
+    students.flatMap(({ results }) => [...results.values()].flatMap((each) => each.command ?? [])),
+  );
+  const reasons = students.flatMap((student) => renderReasons(student, index));
   const body = [
     `<header><h1>${escapeHtml(title)}</h1></header>`,
     "<main>",
@@ -46,7 +51,7 @@ export function renderClassIndex(index: ClassIndex, reportStyle: string): string
     "</section>",
     ...reasons.length === 0 ? [] : ["<section><h2>Reasons</h2>", ...reasons, "</section>"],
     "<section><h2>Reproduce this</h2>",
-    `<div class="command"><pre><code>${escapeHtml(command ?? "")}</code></pre></div>`,
+    `<div class="command"><pre><code>${escapeHtml([...commands].join("\n"))}</code></pre></div>`,
     `<p class="muted">mpcomm ${escapeHtml(version)}</p>`,
     "</section>",
     "</main>",
@@ -60,15 +65,16 @@ function renderSummary({ students, csvFile }: ClassIndex): string {
     sum(students.map((student) => countVerdicts(student, verdict)));
   const banner = count("not graded") === 0
     ? ""
-    : '<p class="violation-banner"><strong>Incomplete:</strong> grading was interrupted after ' +
-      `${testCount - count("not graded")} of ${plural(testCount, "test")}.</p>`;
-  const download = csvFile === null ? "" : ` For a spreadsheet: ${renderLink(csvFile, csvFile)}.`;
+    : '<p class="violation-banner"><strong>Incomplete:</strong> ' +
+      `${count("not graded")} of ${plural(testCount, "test")} not graded.</p>`;
+  const missing = count("not handed in") === 0 ? "" : `, ${count("not handed in")} not handed in`;
   return `${banner}<p class="prose">${plural(students.length, "student")}, ` +
     `${plural(testCount, "test")}: ${count("right")} right, ${count("wrong")} wrong, ` +
-    `${count("inconclusive")} inconclusive.${download}</p>`;
+    `${count("inconclusive")} inconclusive${missing}. ` +
+    `For a spreadsheet, with your own edits: <a href="${escapeHtml(csvFile)}">${escapeHtml(csvFile)}</a>.</p>`;
 }
 
-function renderTable(index: ClassResults): string {
+function renderTable(index: ClassIndex): string {
   const { columns, students } = index;
   const checks = listCheckColumns(index);
   const header = ["name", ...columns, "right", ...checks.map(({ title }) => title)].map((text) =>
@@ -76,7 +82,7 @@ function renderTable(index: ClassResults): string {
   );
   const rows = students.map((student, row) => {
     const cells = [
-      ...columns.map((column) => renderCell(student.results.get(column))),
+      ...columns.map((column) => renderCell(student.results.get(column), index)),
       `<td>${countVerdicts(student, "right")} of ${student.results.size}</td>`,
       ...checks.map(({ cells }) =>
         `<td class="${cells[row] ?? "muted"}">${cells[row] ?? "-"}</td>`
@@ -98,20 +104,20 @@ function renderTable(index: ClassResults): string {
   ].join("\n");
 }
 
-function renderCell(result: TestResult | undefined): string {
+function renderCell(result: TestResult | undefined, index: ClassIndex): string {
   if (result === undefined) return '<td class="muted">-</td>';
   const { verdict, page, warnings, isAdapted } = result;
-  const style = verdict === "not graded" ? "muted" : verdict;
+  const style = isVerdict(verdict) ? verdict : "muted";
   const notes = isAdapted ? ["own scenario"] : [];
   if (warnings.length > 0) notes.push(plural(warnings.length, "warning"));
   const mark = notes.length === 0 ? "" : ` (${notes.join(", ")})`;
-  return `<td class="${style}">${renderLink(verdict, page)}${mark}</td>`;
+  return `<td class="${style}">${renderLink(verdict, page, index)}${mark}</td>`;
 }
 
-function renderReasons(student: StudentResults): string[] {
+function renderReasons(student: StudentResults, index: ClassIndex): string[] {
   const paragraphs = [...student.results].flatMap(([column, { reason, page, warnings }]) =>
     [...reason === null ? [] : [reason], ...warnings.map((text) => `Warning: ${text}`)]
-      .map((text) => `<p class="prose">${renderLink(column, page)}: ${escapeHtml(text)}</p>`)
+      .map((text) => `<p class="prose">${renderLink(column, page, index)}: ${escapeHtml(text)}</p>`)
   );
   return paragraphs.length === 0 ? [] : [`<h3>${renderName(student)}</h3>`, ...paragraphs];
 }
@@ -122,7 +128,7 @@ function renderName({ name }: StudentResults): string {
 }
 
 /** Links to a file in the page's folder. Without a file, returns only the text. */
-function renderLink(text: string, file: string | null): string {
-  if (file === null) return escapeHtml(text);
+function renderLink(text: string, file: string | null, index: ClassIndex): string {
+  if (file === null || !index.hasPage(file)) return escapeHtml(text);
   return `<a href="${escapeHtml(encodeURIComponent(file))}">${escapeHtml(text)}</a>`;
 }

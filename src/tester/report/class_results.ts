@@ -1,11 +1,19 @@
 /** The results of a class, as the terminal, the index page and the CSV file show them. */
 
-type Verdict = "right" | "wrong" | "inconclusive";
+const VERDICTS = ["right", "wrong", "inconclusive"] as const;
+type Verdict = (typeof VERDICTS)[number];
+
+/** The columns of the CSV file that are neither a test nor a check. */
+const FIXED_TITLES = ["name", "right", "tests", "warnings", "reason", "regrading"];
+
+export function isVerdict(text: string | undefined): text is Verdict {
+  return VERDICTS.some((verdict) => verdict === text);
+}
 
 /** One student's result in one test. Its text may contain anything that a program printed. */
 export interface TestResult {
-  readonly verdict: Verdict | "not graded";
-  /** Why the verdict is wrong or inconclusive; otherwise null. */
+  readonly verdict: Verdict | "not handed in" | "not graded";
+  /** Why the verdict isn't "right", if that is known. */
   readonly reason: string | null;
   /** The file name of the test's report, if there is one. */
   readonly page: string | null;
@@ -16,6 +24,8 @@ export interface TestResult {
   readonly unchecked?: readonly string[];
   /** Whether the student's own scenario took the place of the class's. */
   readonly isAdapted?: boolean;
+  /** The command line of the grading that it is from. */
+  readonly command?: string;
 }
 
 export interface StudentResults {
@@ -37,15 +47,19 @@ export interface CheckColumn {
 }
 
 /**
- * A check is named after its test too, if some student has checks in several tests. An adapted
- * scenario adds no column, unless no other has checks.
+ * A check is named after its test too, if some student has an earlier socket test, so adding a
+ * test renames no column. An adapted scenario adds no column, unless no other has checks.
  */
-export function listCheckColumns({ students }: ClassResults): CheckColumn[] {
-  const isAmbiguous = students.some(({ results }) =>
-    [...results.values()].filter(({ checks }) => checks.size > 0).length > 1
+export function listCheckColumns({ columns, students }: ClassResults): CheckColumn[] {
+  const laterTests = new Set(
+    students.flatMap(({ results }) =>
+      columns.filter((column) => results.has(column) && column.startsWith("sockets")).slice(1)
+    ),
   );
+  const isAmbiguous = (column: string, name: string) =>
+    laterTests.has(column) || columns.includes(name) || FIXED_TITLES.includes(name);
   const titleChecks = ([column, { checks }]: [string, TestResult]): [string, Verdict][] =>
-    [...checks].map(([name, verdict]) => [isAmbiguous ? `${column}: ${name}` : name, verdict]);
+    [...checks].map(([name, verdict]) => [isAmbiguous(column, name) ? `${column}: ${name}` : name, verdict]);
   const rows = students.map(({ results }) => new Map([...results].flatMap(titleChecks)));
   const tests = students.flatMap(({ results }) => [...results]);
   const classChecks = tests.filter(([, { isAdapted }]) => !isAdapted).flatMap(titleChecks);

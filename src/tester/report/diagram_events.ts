@@ -17,6 +17,7 @@ import {
   type RunRecord,
   type TranscriptData,
 } from "../history/run_history.ts";
+import { listQuotedWords } from "./event_rows.ts";
 
 /**
  * `request`, `answer` (a reply) and `delivery` are between a node and its clients. `send` and
@@ -84,6 +85,9 @@ export function buildDiagram(
   const lanes = [...new Set([...nodeNames, ...services])];
   const laneByName = new Map(lanes.map((name, lane) => [name, lane]));
   const isWitness = witnessPredicate(reason);
+  const words = reason?.details ? listQuotedWords(reason.sentence!) : [];
+  const isQuoted = (node: number, text: string) =>
+    words.some((word) => text.includes(word)) && reason!.witness!.nodes.includes(node);
   const drafts: DraftEvent[] = [
     ...flights.flatMap((flight) => flightDrafts(flight, laneByName, isWitness(flight))),
     ...stderrLines.map(({ node, at, text }): DraftEvent => ({
@@ -99,7 +103,7 @@ export function buildDiagram(
       lane: node,
       text: truncate(text, MAX_TEXT_LENGTH),
       rank: -1,
-      ...isWitness && { isWitness },
+      ...(isWitness || isQuoted(node, text)) && { isWitness: true },
     })),
     ...faultDrafts(record, faults, nodeNames),
   ];

@@ -21,6 +21,8 @@ const report = {
   testRun: forgetfulReport().testRun,
 } as const;
 
+const INDEX = { title: "Grades", csvFile: "grades.csv", version: "0", hasPage: () => true };
+
 browserTest(
   "the page of socket programs has the matrix above the packets, and nothing about requests",
   async (browser) => {
@@ -35,7 +37,7 @@ browserTest(
     await assertOnFirstScreen(page, page.locator("#matrix canvas"));
     const topOf = async (section: string) => (await page.locator(section).boundingBox())!.y;
     assert.ok(await topOf("#matrix") < await topOf("#messages"));
-    assert.match(await page.locator("#verdict").innerText(), /Not checked/);
+    assert.match(await page.locator("#properties").innerText(), /Not checked/);
     assert.match(await page.locator("#messages").innerText(), /Packets and stderr/);
     assert.doesNotMatch(
       await page.locator("body").innerText(),
@@ -43,6 +45,42 @@ browserTest(
     );
   },
 );
+
+browserTest("a student's page opens at both logs, and links to the class", async (browser) => {
+  const details = [
+    "Typed:",
+    ...Array(40).fill("  at peer0: plum"),
+    "Expected: one order.",
+    ...["peer1's log had:", "  kiwi", "  <b>apple", "  plum"],
+    ...["peer0's log had:", "  <b>apple", "  kiwi", "  plum"],
+  ];
+  const sentence = 'peer1\'s log has "kiwi" before "apple"';
+  const findings = report.testRun.findings.map((each) =>
+    each.property === report.testRun.reason ? { ...each, sentence, details } : each
+  );
+  const testRun = { ...report.testRun, hasPackets: true, findings };
+  for (const screen of [PHONE, PROJECTOR]) {
+    const page = await browser.openReport({ ...report, testRun, classIndex: "index.html" }, screen);
+    const marks = page.locator("#verdict mark");
+    const texts = (await marks.allTextContents()).map((text) => text.trim());
+    assert.deepEqual(texts, ["kiwi", "<b>apple", "<b>apple", "kiwi"]);
+    await assertOnFirstScreen(page, ...await marks.all(), page.locator('a[href="index.html"]'));
+    await assertAccessible(page);
+  }
+  const page = await browser.openReport({ ...report, testRun }, PROJECTOR);
+  assert.equal(await page.locator('header a:not([href^="#"])').count(), 0);
+});
+
+browserTest("a JSON program's wrong order opens at the matrix", async (browser) => {
+  const { runs: [run] } = await simulatedReport({ orders: ["none"], processes: 3, messages: 5 });
+  const verdicts = run.verdicts.map((verdict) => ({ ...verdict, isPromised: true }));
+  const testRun = { ...report.testRun, reason: "total" };
+  const page = await browser.openReport(
+    { ...report, runs: [{ ...run, verdicts }], testRun },
+    PROJECTOR,
+  );
+  await assertOnFirstScreen(page, page.locator("#matrix canvas"));
+});
 
 browserTest(
   "a test run's page opens at the violation, with stderr beside it as text",
@@ -106,7 +144,7 @@ browserTest(
     } as const;
     const students = [{ name: "ada", results: new Map(columns.map((column) => [column, result])) }];
     const html = renderClassIndex(
-      { title: "Grades", columns, students, csvFile: "grades.csv", provenance: report.provenance },
+      { ...INDEX, columns, students },
       (await loadReportAssets()).style,
     );
     await assertAccessible(await browser.open(await browser.saveHtml(html), PHONE));
@@ -126,7 +164,7 @@ browserTest("long names neither break in a class's table nor widen the page", as
   const names = ["Anne-Marie Schmidt-Leutheusser", "ada.lovelace@cs.example.org", "x".repeat(200)];
   const students = names.map((name) => ({ name, results }));
   const html = renderClassIndex(
-    { title: "Grades", columns, students, csvFile: null, provenance: report.provenance },
+    { ...INDEX, columns, students },
     (await loadReportAssets()).style,
   );
   for (const screen of [PROJECTOR, PHONE]) {

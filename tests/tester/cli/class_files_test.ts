@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { ProcessTag, RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
 import { testWith } from "../../requirements.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -35,25 +35,26 @@ pythonTest("the index links to each student's page, which has the student's name
   const files = ["grades.csv", "index-echo.html", "_b_山-echo.html", "ΣΑΣ-echo.html"];
   assert.deepEqual(new Set(links.map(decodeURIComponent)), new Set([...files, "σασ-echo-2.html"]));
   for (const link of links) assert.ok(list(folder).includes(decodeURIComponent(link)), link);
-  assert.match(index, /5 students, 5 tests: 1 right, 4 wrong, 0 inconclusive/);
+  assert.match(index, /5 students, 5 tests: 1 right, 3 wrong, 0 inconclusive, 1 not handed in/);
   assert.match(index, /<code>mpcomm test --grade \S+ --report \S+ --timeout 1m --seed \d+</);
   assert.match(read(folder, "_b_山-echo.html"), /<title>\.\.\/&#60;b&#62;山, echo: false - mpcomm/);
+  assert.match(read(folder, "_b_山-echo.html"), /"classIndex":"index.html"/);
   assert.match(
     read(folder, "grades.csv"),
-    /"index",1,1,"right",,""\r\n[^]*"x",0,1,,"wrong","there is no command\."\r\n$/,
+    /"index",1,1,"right",,\r\n[^]*"x",0,1,,"not handed in","there is no command\."\r\n$/,
   );
 });
 
-pythonTest("the CSV file tells an empty submission from a problem of the set-up", async () => {
+pythonTest("the CSV file tells a missing submission from a wrong one", async () => {
   using folder = new TemporaryFolder();
   Deno.mkdirSync(`${folder}/empty/.git`, { recursive: true });
+  Deno.mkdirSync(`${folder}/broken`);
+  Deno.writeTextFileSync(`${folder}/broken/echo.py`, "exit(1)");
   const python = `${PYTHON.join(" ")} echo.py`;
   const rows = [
-    [`gone;${python}`, /gone: no such file or folder/],
-    [`empty;${python}`, /,"the folder is empty: n0 exited/],
-    ["empty;./node", /,"the folder is empty: Command not found/],
-    [`.;${python}`, /,"n0 exited .*echo\.py/],
-    [".;no-such-python echo.py", /,"Command not found: no-such-python/],
+    [`gone;${python}`, /"not handed in",.*gone/],
+    [`empty;${python}`, /"not handed in",.*empty/],
+    [`broken;${python}`, /"wrong","n0 exited/],
   ] as const;
   const lines = rows.map(([row], i) => `s${i};${row}`);
   Deno.writeTextFileSync(`${folder}/class.csv`, ["name;folder;command", ...lines].join("\n"));
@@ -71,44 +72,77 @@ pythonTest("the CSV file tells an empty submission from a problem of the set-up"
   for (const [i, [, reason]] of rows.entries()) assert.match(grades[i], reason);
 });
 
-testWith("a Unix-only command")(
-  "grading again replaces mpcomm's files, and keeps the teacher's",
-  async () => {
-    using folder = new TemporaryFolder();
-    Deno.writeTextFileSync(`${folder}/index.html`, "<!DOCTYPE html>mine");
-    for (const name of ["ada", "ben"]) {
-      const { code, stderr } = await runToEnd(gradeArgs(folder, `${name};echo;`, "grades.csv"));
-      assert.equal(code, 3, stderr);
-      assert.match(stderr, /grades\.csv wasn't written by mpcomm.* is mpcomm-grades\.csv/);
-      assert.equal(read(folder, "grades.csv"), `name;workload;command\n${name};echo;\n`);
-      assert.equal(read(folder, "index.html"), "<!DOCTYPE html>mine");
-      assert.ok(
-        read(folder, "mpcomm-grades.csv").endsWith(
-          `"reason"\r\n"${name}",0,1,"wrong","there is no command."\r\n`,
-        ),
-      );
-      assert.ok(read(folder, "mpcomm-index.html").includes(`<bdi>${name}</bdi>`));
-    }
-    Deno.writeTextFileSync(`${folder}/mpcomm-grades.csv`, "name,right,tests,echo,my notes\n");
-    await refuses(gradeArgs(folder, "ada;echo;", "grades.csv"), /won't be overwritten/);
-    assert.equal(list(folder).length, 4);
-  },
-);
+const unixTest = testWith("a Unix-only command");
+
+unixTest("a late student leaves the class's grades, pages and edits alone", async () => {
+  using folder = new TemporaryFolder();
+  Deno.writeTextFileSync(`${folder}/index.html`, "<!DOCTYPE html>mine");
+  await runToEnd(gradeArgs(folder, "a b;echo;false\na-b;echo;false"));
+  const page = read(folder, "a_b-echo.html");
+  const edited = read(folder, "grades.csv").replace(/(?<="a-b".*)"wrong"/, "excused");
+  Deno.writeTextFileSync(`${folder}/grades.csv`, edited);
+  const { code, stderr } = await runToEnd(gradeArgs(folder, "a-b;echo;false"));
+  assert.equal(code, 3, stderr);
+  assert.match(stderr, /a-b, echo: .*"excused".*"wrong"/);
+  assert.match(read(folder, "grades.csv"), /"a b",0,1,"wrong".*\r\n"a-b",0,1,"excused",".*wrong/);
+  assert.equal(read(folder, "a_b-echo.html"), page);
+  assert.match(read(folder, "a_b-echo-2.html"), /"classIndex":"mpcomm-index.html"/);
+  assert.match(read(folder, "mpcomm-index.html"), /"a_b-echo\.html"[^]*"a_b-echo-2\.html"/);
+  assert.equal(read(folder, "index.html"), "<!DOCTYPE html>mine");
+});
+
+pythonTest("a missing submission is no success, and replaces no verdict", async () => {
+  using folder = new TemporaryFolder();
+  await runToEnd(gradeArgs(folder, "ada;echo;false"));
+  const roster = `ada;echo;\nben;echo;\ncem;echo;${PYTHON.join(" ")} ${PROGRAMS}/echo.py`;
+  const { code, events, stderr } = await runToEnd([...gradeArgs(folder, roster), "--json"]);
+  assert.equal(code, 1, stderr);
+  assert.deepEqual(
+    events.filter(({ event }) => event === "grade").map(({ verdict }) => verdict),
+    ["not handed in", "not handed in", "right"],
+  );
+  assert.match(stderr, /ada, echo: not handed in this time, so it stays wrong/);
+  assert.match(read(folder, "grades.csv"), /"ada",0,1,"wrong".*\r\n"ben",0,1,"not handed in"/);
+  assert.ok(list(folder).includes("ada-echo.html"));
+});
+
+unixTest("a CSV file that can't be merged is refused before anybody is graded", async () => {
+  using folder = new TemporaryFolder();
+  const files = [
+    ["student,points\nada,1\n", /no column has the title "name"/],
+    ['name,note\nada,"open\n', /quote/],
+    ["name,note\nada,1\nada,2\n", /"ada" has several rows/],
+  ] as const;
+  for (const [text, error] of files) {
+    Deno.writeTextFileSync(`${folder}/grades.csv`, text);
+    await refuses(gradeArgs(folder, "ada;echo;false"), error);
+    assert.equal(read(folder, "grades.csv"), text);
+  }
+  await refuses(gradeArgs(folder, "ada;echo;false", "grades.csv"), /rename the class file/);
+  assert.deepEqual(list(folder), ["class.csv", "grades.csv"]);
+});
 
 for (const signal of ["SIGINT", "SIGKILL"] as const) {
-  testWith("Linux")(`${signal} leaves no CSV file, not even an earlier one`, async () => {
+  testWith("Linux")(`${signal} loses no earlier grade, nor an edit during grading`, async () => {
     using folder = new TemporaryFolder();
-    await runToEnd(gradeArgs(folder, "ada;echo;"));
-    assert.deepEqual(list(folder), ["class.csv", "grades.csv", "index.html"]);
-    const tag = new ProcessTag();
-    const args = gradeArgs(folder, "ada;echo;\nben;echo;sleep 3600");
-    await using running = RunningProcess.start(args, { env: tag.env });
-    await tag.settle(4);
+    await runToEnd(gradeArgs(folder, "ada;echo;false"));
+    const page = read(folder, "ada-echo.html");
+    const args = gradeArgs(folder, "ada;echo;sleep 3600\nben;echo;\ncem;echo;sleep 3600");
+    await using running = RunningProcess.start([...args, "--json"]);
+    await running.event("grade");
+    await refuses(args, /another grading is writing/);
+    const edited = `${read(folder, "grades.csv")}"guest",1,1,"oral",\r\n`;
+    Deno.writeTextFileSync(`${folder}/grades.csv`, edited);
     running.kill(signal);
     await running.end();
-    await tag.settle(0);
-    if (signal === "SIGKILL") return assert.deepEqual(list(folder), ["class.csv"]);
-    assert.deepEqual(list(folder), ["class.csv", "index.html"]);
-    assert.match(read(folder, "index.html"), /Incomplete:.* after 1 of 2 tests/);
+    assert.equal(read(folder, "ada-echo.html"), page);
+    assert.match(read(folder, "index.html"), /ada-echo\.html/);
+    assert.ok(read(folder, "grades.csv").startsWith(edited));
+    if (signal === "SIGKILL") return;
+    assert.match(
+      read(folder, "grades.csv"),
+      /"ben",0,1,"not handed in".*\r\n"cem",0,1,"not graded"/,
+    );
+    assert.match(read(folder, "index.html"), /Incomplete:.* 1 of 3 tests/);
   });
 }

@@ -100,7 +100,7 @@ pythonTest("--grade takes Maelstrom's options, and keeps each test in a folder",
   const { code, events, stderr } = await runToEnd(
     `${line} ${LONG_TIMEOUT} --out ${folder}/out --json`.split(" "),
   );
-  assert.equal(code, 3, stderr);
+  assert.equal(code, 1, stderr);
   const grades = events.filter(({ event }) => event === "grade")
     .map((
       { name, verdict, out, warnings },
@@ -108,11 +108,11 @@ pythonTest("--grade takes Maelstrom's options, and keeps each test in a folder",
   assert.deepEqual(grades.sort(), [
     ["ada", "right", `${folder}/out/ada-echo`, 0],
     ["ben", "right", `${folder}/out/ben-echo`, 1],
-    ["cy", "wrong", null, 0],
+    ["cy", "not handed in", null, 0],
   ]);
   assert.match(stderr, /warning: ben, echo --nemesis partition: --nemesis has no effect/);
   assert.deepEqual(list(`${folder}/out/ada-echo`), [".mpcomm-test", ...runFiles()]);
-  assert.match(Deno.readTextFileSync(`${folder}/out/grades.csv`), /^"cy",0,1,"wrong"/m);
+  assert.match(Deno.readTextFileSync(`${folder}/out/grades.csv`), /^"cy",0,1,"not handed in"/m);
   assert.match(Deno.readTextFileSync(`${folder}/out/index.html`), /--out \S+\/out /);
   await refuses(`${line} --max-latency 1s`.split(" "), /class.txt:1: --max-latency: applies only/);
 });

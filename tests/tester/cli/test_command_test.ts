@@ -211,16 +211,22 @@ pythonTest(
         "../ben echo inconclusive",
         "Ada Lovelace echo right",
         "Ada Lovelace unique-ids wrong",
-        "cem echo wrong",
-        "dan echo wrong",
+        "cem echo not handed in",
+        "dan echo not handed in",
       ],
     );
     assert.match(stderr, /^Ada Lovelace +right +wrong +- +1 of 2$/m);
     assert.match(stderr, /^\.\.\/ben, echo --max-time 500ms: its time limit of 500ms was reached/m);
-    assert.match(stderr, /^cem, echo: Command not found: \.\/nothing\.$/m);
+    assert.match(stderr, /^cem, echo: .*nothing doesn't exist\.$/m);
     assert.deepEqual(
       [...Deno.readDirSync(`${folder}/pages`)].map(({ name }) => name).sort(),
-      ["Ada_Lovelace-echo.html", "Ada_Lovelace-unique-ids.html", "grades.csv", "index.html"],
+      [
+        ".mpcomm-grades.json",
+        "Ada_Lovelace-echo.html",
+        "Ada_Lovelace-unique-ids.html",
+        "grades.csv",
+        "index.html",
+      ],
     );
     assert.equal(code, 3);
   },
@@ -231,7 +237,7 @@ pythonTest("grading again removes old pages, and overwrites nothing else", async
   const file = `${folder}/class.txt`;
   const page = `${folder}/ada-echo.html`;
   const args = ["test", "--grade", file, "--report", `${folder}`];
-  Deno.writeTextFileSync(file, "ada echo ./nothing");
+  Deno.writeTextFileSync(file, "ada echo ./nothing\nben echo false");
   Deno.writeTextFileSync(page, "mine");
   await refuses(args, /ada-echo\.html already exists and is not an mpcomm report/);
   assert.equal(Deno.readTextFileSync(page), "mine");

@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
-import { CSV_PREFIX, formatClassCsv } from "../../../src/tester/report/class_csv.ts";
+import { GradeSheet } from "../../../src/tester/report/class_csv.ts";
 import { renderClassIndex } from "../../../src/tester/report/class_index.ts";
+
+const CSV_PREFIX = '\ufeff"name","right","tests",';
+
+function formatClassCsv({ columns, students }): string {
+  const sheet = new GradeSheet("");
+  sheet.merge(columns, students.map((each) => ({ ...each, base: new Map(), isPending: true })));
+  return sheet.format();
+}
 
 /** A class with one student and one test. */
 function classOf(
@@ -18,7 +26,7 @@ function classOf(
 function assertCell(name: string, cell: string): void {
   assert.equal(
     formatClassCsv(classOf(name)),
-    `${CSV_PREFIX}"echo","reason"\r\n${cell},0,1,"wrong",""\r\n`,
+    `${CSV_PREFIX}"echo","reason"\r\n${cell},0,1,"wrong",\r\n`,
   );
 }
 
@@ -30,10 +38,11 @@ Deno.test("a name that a spreadsheet would evaluate or convert gets an apostroph
 
 Deno.test("other names are only quoted", () => {
   for (
-    const name of ["Lovelace, Ada", "a;=b", "a\r\nb", "山田", "May", "Team 1", "1234567", "#3"]
+    const name of ["Lovelace, Ada", "a;=b", "a\r\nb", "山田", "May", "Team 1", "#3"]
   ) {
     assertCell(name, `"${name}"`);
   }
+  assertCell("1234567", "1234567");
   assertCell('Ada "A" L', '"Ada ""A"" L"');
 });
 
@@ -43,10 +52,12 @@ Deno.test("everything that comes from a roster or a program is text in the index
     ...classOf(text, text, text, "a#b?.html", {
       checks: new Map([[text, "right"]]),
       warnings: [text],
+      command: text,
     }),
     title: text,
     csvFile: text,
-    provenance: { version: text, command: text },
+    version: text,
+    hasPage: () => true,
   }, "");
   assert.doesNotMatch(page, /<x-tag|&lt;|<script/);
   assert.ok(page.includes("<bdi>&#34;&#62;&#60;x-tag&#62;&#38;lt;</bdi>"));
@@ -59,8 +70,8 @@ Deno.test("checks and warnings follow the verdicts, as text", () => {
   const students = [...ada.students, ...classOf("ben", "sockets").students];
   assert.deepEqual(formatClassCsv({ ...ada, students }).split("\r\n"), [
     `${CSV_PREFIX}"sockets","'=1","b","warnings","reason"`,
-    `"ada",0,1,"wrong","right","wrong","'-x. y.",""`,
-    `"ben",0,1,"wrong",,,"",""`,
+    `"ada",0,1,"wrong","right","wrong","'-x. y.",`,
+    `"ben",0,1,"wrong",,,,`,
     "",
   ]);
 });

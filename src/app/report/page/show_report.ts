@@ -30,8 +30,10 @@ import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
  */
 function listSections({ runs, testRun }: ReportData): Section[] {
   const diagram = withOrderTabs([diagramSection]);
-  if ((testRun as TestRunReport | undefined)?.hasPackets) {
-    // The verdict is about the logs, which the matrix shows. The packets only explain it.
+  const { hasPackets, reason } = testRun as TestRunReport | undefined ?? {};
+  const failures = runs.flatMap(findFailures);
+  if (hasPackets || failures.some(({ property }) => property === reason)) {
+    // The verdict is about the logs, which the matrix shows. The messages only explain it.
     return [
       testerVerdictSection,
       matrixSection,
@@ -40,7 +42,6 @@ function listSections({ runs, testRun }: ReportData): Section[] {
       provenanceSection,
     ];
   }
-  const hasFailed = runs.some((run) => findFailures(run).length > 0);
   return [
     summarySection,
     eventListSection,
@@ -50,7 +51,7 @@ function listSections({ runs, testRun }: ReportData): Section[] {
     ringSection,
     gossipSection,
     persistentSection,
-    ...(hasFailed
+    ...(failures.length > 0
       ? [multicastViolationBanner, diagram, matrixSection, verdictSection]
       : [matrixSection, verdictSection, diagram]),
     latencySection,
@@ -74,7 +75,7 @@ export async function showReport(report: ReportData): Promise<void> {
   if (isLive()) scrollTo(0, 0);
 }
 
-function renderHeader({ title }: ReportData, main: HTMLElement): HTMLElement {
+function renderHeader({ title, classIndex }: ReportData, main: HTMLElement): HTMLElement {
   const sections = main.querySelectorAll<HTMLElement>("section[id]");
   return h(
     "header",
@@ -84,6 +85,7 @@ function renderHeader({ title }: ReportData, main: HTMLElement): HTMLElement {
     h(
       "nav",
       { "aria-label": "Sections of the report" },
+      classIndex === undefined ? null : h("a", { href: classIndex }, "← All students"),
       ...Array.from(sections, renderSectionLink),
     ),
   );

@@ -18,6 +18,7 @@ import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
 import { createViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
+import { listQuotedWords } from "../event_rows.ts";
 import { requestTable } from "../run_summary.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { createMessageDiagram } from "./message_diagram.ts";
@@ -113,7 +114,7 @@ function ifTestRun(
 }
 
 function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLElement {
-  const { findings, reason, stderrExcerpt, hasPackets, statsText } = testRun;
+  const { findings, reason, stderrExcerpt } = testRun;
   const finding = findings.find(({ property }) => property === reason);
   const advice = finding?.advice ?? null;
   const createSentence = (sentence: string, i: number) =>
@@ -131,7 +132,7 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
           { class: "prose" },
           h("strong", {}, `Also, "${propertyTitle(property)}" failed: ${sentence}.`),
         ),
-        h("pre", { class: "tester-text", style: "max-height: none" }, details.join("\n")),
+        createEvidence(details, listQuotedWords(sentence!)),
       ]
     ),
     advice === null
@@ -140,11 +141,32 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
     stderrExcerpt.length === 0
       ? null
       : h("pre", { class: "tester-text", tabindex: 0 }, stderrExcerpt.join("\n")),
-    hasPackets ? h("p", { class: "prose muted" }, statsText.join(" ")) : null,
+    // Nothing may push the logs that show a violation off the first screen.
+    reason === null ? createPacketStats(testRun) : null,
   );
 }
 
-function propertySection({ findings, reason }: TestRunReport): HTMLElement {
+function createPacketStats({ hasPackets, statsText }: TestRunReport): HTMLElement | null {
+  return hasPackets ? h("p", { class: "prose muted" }, statsText.join(" ")) : null;
+}
+
+/** Shows a failed check's logs side by side, above what was typed and expected. */
+function createEvidence(details: readonly string[], words: readonly string[]): HTMLElement {
+  const createLine = (line: string) =>
+    h(
+      line.startsWith(" ") && words.some((word) => line.includes(word)) ? "mark" : "span",
+      {},
+      `${line}\n`,
+    );
+  const blocks = details.join("\n").split(/\n(?! )/).map((block) =>
+    h("pre", { class: "tester-text" }, ...block.split("\n").map(createLine))
+  );
+  const createRow = (row: HTMLElement[]) => h("div", { class: "tester-evidence" }, ...row);
+  return h("div", {}, createRow(blocks.slice(2)), createRow(blocks.slice(0, 2)));
+}
+
+function propertySection(testRun: TestRunReport): HTMLElement {
+  const { findings, reason } = testRun;
   const rows = findings.map(({ property, description, isPromised, outcome, sentence }) =>
     h(
       "tr",
@@ -180,6 +202,7 @@ function propertySection({ findings, reason }: TestRunReport): HTMLElement {
         h("tbody", {}, ...rows),
       ),
     ),
+    reason === null ? null : createPacketStats(testRun),
   );
 }
 

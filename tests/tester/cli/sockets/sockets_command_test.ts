@@ -158,7 +158,7 @@ socketTest("one scenario grades many folders, but none without namespaces", asyn
   const { code, all } = await test(cwd, args);
   assert.equal(code, 1);
   const grades = all("grade").map(({ name, verdict }) => `${name} ${verdict}`);
-  assert.deepEqual(grades.sort(), ["ada right", "ben inconclusive"]);
+  assert.deepEqual(grades.sort(), ["ada right", "ben not handed in"]);
   Deno.writeTextFileSync(`${cwd}/unshare`, "#!/bin/sh\necho denied >&2; exit 1", { mode: 0o755 });
   assertRefused(await test(cwd, args, { PATH: cwd }), 1, /Cannot create a private network/);
   assertRefused(await test(cwd, `${args} --crash 3@1s`), 2, /--crash: there is no process 3/);
