@@ -92,15 +92,20 @@ function findUnwrittenLogs({ ending, hosts, claims }: LoggedRun): SetUpProblem |
   };
 }
 
-/** A log may stall because the others are built for a smaller group, and work without it. */
+/**
+ * A log may stall because the others are built for a smaller group, and work without it. That
+ * doesn't explain why they skip a host in their midst.
+ */
 function findBystander(run: LoggedRun): SetUpProblem | null {
   const failure = run.script.outcomes.find(({ mismatches }) => mismatches.length > 0);
+  const isIn = run.programs.map((program) => hasReachedAnybody(run, program, run.claims.relays));
   const bystander = failure?.mismatches.filter(({ kind }) => kind === "stalled")
-    .map(({ program }) => run.programs[program]!)
-    .find((program) => !hasReachedAnybody(run, program, run.claims.relays));
+    .find(({ program }) => program < isIn.indexOf(true) || program > isIn.lastIndexOf(true));
   if (bystander === undefined || !failure?.wasBusy) return null;
   return {
-    sentence: `the others kept working, but exchanged no data with ${bystander.label}`,
+    sentence: `the others kept working, but exchanged no data with ${
+      run.programs[bystander.program]!.label
+    }`,
     advice: `If the group's size is built into the program, change the scenario's "copies"`,
   };
 }

@@ -78,6 +78,9 @@ Deno.test("a stalled log is excused if the others keep working without its host"
   expect("| |", { ...scene(true), traffic: "1>2 2>1" }, /^inconclusive .*no data with n0/);
   expect("| |", { ...scene(false), traffic: "1>2 2>1" }, /^wrong/);
   expect("| |", { ...scene(true), traffic: "1>2 2>0" }, /^wrong/);
+  const skipped = { ...scene(true), traffic: "0>2 2>0" };
+  Object.assign(skipped.script.outcomes[0].mismatches[0], { program: 1 });
+  expect("| |", skipped, /^wrong/);
 });
 
 Deno.test("words that get nowhere are excused if the programs seem to ignore them", () => {
