@@ -1,16 +1,38 @@
-import type { Assignment } from "./assignment.ts";
+import { type Assignment, overBothTransports } from "./assignment.ts";
+
+const DISORDER = { fails: ["total order"] };
 
 export const MULTICAST: Assignment = {
   roles: { manager: "manager", peer: "peer", server: "server" },
   checks: ["integrity", "agreement", "total order", "delivery count"],
   variants: {
+    ...overBothTransports({
+      "lamport": {},
+      "no-ordering": DISORDER,
+      "lamport ties-by-arrival": DISORDER,
+      "lamport never-merges": DISORDER,
+      "lamport past-the-head": DISORDER,
+      "lamport timer": DISORDER,
+      "lamport majority": DISORDER,
+    }),
     "": {},
+    "tcp": {},
+    "at-once": {},
+    "token": {},
+    "tcp token handshake": {},
+    "lamport handshake at-once": {},
     "own-prompt one-recv": { isInCi: true },
     "registers-late": { isInCi: true },
     "calls-twice": {},
     "polls": {},
-    "no-ordering one-recv": { fails: ["total order"] },
-    "own-first": { fails: ["total order"], isInCi: true },
+    "no-ordering one-recv": DISORDER,
+    "own-first": DISORDER,
+    "lamport one-ack-short": DISORDER,
+    "tcp lamport one-ack-short": DISORDER,
+    "lamport ties-by-arrival handshake": DISORDER,
+    "lamport past-the-head handshake": DISORDER,
+    "lamport timer handshake": DISORDER,
+    "lamport majority handshake": DISORDER,
     "duplicates": { fails: ["integrity"], isInCi: true },
     "loses-one": { fails: ["agreement"], isInCi: true },
     "all-lose-one": { fails: ["delivery count"], isInCi: true },
@@ -20,7 +42,7 @@ export const MULTICAST: Assignment = {
       isInCi: true,
     },
     "no-log-file": { inconclusive: /none wrote to its log file/ },
-    "no-ordering sorts-at-the-end": { unchecked: /how the order is reached/ },
+    "no-ordering sorts-at-the-end": { unchecked: /sorted at the end/ },
     "never-registers": { inconclusive: /all peers have called the manager/ },
   },
 };
