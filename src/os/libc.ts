@@ -28,8 +28,9 @@ const SYMBOLS = {
   unshare: { parameters: ["i32"], result: "i32" },
   setns: { parameters: ["i32", "i32"], result: "i32" },
   sethostname: { parameters: ["buffer", "usize"], result: "i32" },
-  mount: { parameters: ["buffer", "buffer", "buffer", "u64", "pointer"], result: "i32" },
-  umount: { parameters: ["buffer"], result: "i32" },
+  mount: { parameters: ["buffer", "buffer", "buffer", "u64", "buffer"], result: "i32" },
+  umount2: { parameters: ["buffer", "i32"], result: "i32" },
+  pivot_root: { parameters: ["buffer", "buffer"], result: "i32" },
   statvfs: { parameters: ["buffer", "buffer"], result: "i32" },
   mmap: { parameters: ["pointer", "usize", "i32", "i32", "i32", "i64"], result: "isize" },
   socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
@@ -44,7 +45,6 @@ const SYMBOLS = {
   // With the arguments of mount_setattr(2), which glibc lacks before 2.36.
   syscall: { parameters: ["i64", "i64", "buffer", "u64", "buffer", "usize"], result: "i64" },
   unlockpt: { parameters: ["i32"], result: "i32" },
-  ptsname: { parameters: ["i32"], result: "pointer" },
   tcgetattr: { parameters: ["i32", "buffer"], result: "i32" },
   tcsetattr: { parameters: ["i32", "i32", "buffer"], result: "i32" },
   // Only on macOS.

@@ -17,6 +17,7 @@ const C_LFLAG = 3;
 const ICANON = 2;
 const TCSANOW = 0;
 const POLLIN = 1;
+const TIOCGPTN = 0x8004_5430n;
 
 /** More than the kernel buffers. It limits `drain` if some process is still writing. */
 const MAX_PENDING_BYTES = 2 ** 20;
@@ -35,13 +36,18 @@ export class PseudoTerminal {
   #unwritten: Buffer<ArrayBuffer> = Buffer.alloc(0);
   #retryTimer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @throws {Error} if the system has no pseudo-terminal left. */
-  constructor(onOutput: (bytes: Buffer) => void, onError: (error: Error) => void) {
+  /**
+   * @param root The path at which this process sees the program's root folder.
+   * @throws {Error} if the system has no pseudo-terminal left.
+   */
+  constructor(root: string, onOutput: (bytes: Buffer) => void, onError: (error: Error) => void) {
     this.#onOutput = onOutput;
-    this.#master = openDevice("/dev/ptmx");
+    this.#master = openDevice(`${root}/dev/ptmx`);
     systemCall("unlockpt", this.#master);
-    this.path = Deno.UnsafePointerView.getCString(libc("ptsname")(this.#master)!);
-    this.#slave = openDevice(this.path);
+    const number = new Uint32Array(1);
+    systemCall("ioctl", this.#master, TIOCGPTN, number);
+    this.path = `/dev/pts/${number[0]}`;
+    this.#slave = openDevice(root + this.path);
     disableProcessing(this.#slave);
     this.#stream = new ReadStream(this.#master).on("data", onOutput).on("error", onError);
   }

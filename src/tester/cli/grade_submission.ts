@@ -3,24 +3,27 @@
  * floods its network doesn't delay the others.
  */
 
-import { readdir } from "node:fs/promises";
-import { resolve } from "node:path";
+import { relative, resolve } from "node:path";
 import { truncate } from "../../base/json_text.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { LAB_VARIABLE } from "../../cli/terminal/standard_input.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
-import { describeFileError } from "../../os/files.ts";
 import { spawnSelf } from "../../os/self_command.ts";
-import { isTransient } from "../../os/transient_error.ts";
 import type { Verdict } from "../checkers/check_run.ts";
+import { encodeRequest, type SandboxRequest } from "../host/sandbox_plan.ts";
+import { prepareSandboxes, sandboxEnvironment } from "./grading_sandbox.ts";
 import type { Submission } from "./roster.ts";
 import type { SubmissionFiles } from "./submission_files.ts";
-import { hasScenario, testArgs, type TestOptions } from "./test_options.ts";
+import { testArgs, type TestOptions } from "./test_options.ts";
 import type { NamedCheck } from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
 
 /** A longer name is truncated in the title of a report. */
 const MAX_TITLE_NAME_LENGTH = 200;
+
+/** How programs and shells report a file that they can't find or change. */
+const FILE_ERROR =
+  /no such file|not ?found|ENOENT|(?:cannot|can't|could not) (?:find|open)|read-only|code 127/i;
 
 /** The result of a submission: the relevant fields of its `verdict` event. */
 export interface Grade {
@@ -37,6 +40,8 @@ export interface Grade {
   /** The folder with its histories and logs; null if there is none, or if it is incomplete. */
   readonly out: string | null;
   readonly warnings: readonly string[];
+  /** Whether the verdict rests on something that happened, and not on a time limit. */
+  readonly isSafetyViolation?: boolean | undefined;
   /** Only a test with a scenario has them. */
   readonly checks?: readonly NamedCheck[] | undefined;
   /** Only a test of socket programs has them. */
@@ -49,19 +54,23 @@ export type Grader = (
   reportPath: string | null,
   outPath: string | null,
   stop: AbortSignal,
+  onSpawn?: (pid: number) => void,
 ) => Promise<Grade>;
 
 /** Call it before any earlier result is replaced. */
-export function openGrader(_options: TestOptions): Promise<Grader> {
-  return Promise.resolve(gradeSubmission);
+export async function openGrader({ grade, noSandbox }: TestOptions): Promise<Grader> {
+  const requestFor = noSandbox ? null : await prepareSandboxes(grade!);
+  return (submission, files, ...rest) =>
+    gradeSubmission(submission, requestFor?.(submission, files) ?? null, ...rest);
 }
 
 async function gradeSubmission(
   { name, test, folder }: Submission,
-  _files: SubmissionFiles,
+  sandbox: SandboxRequest | null,
   reportPath: string | null,
   outPath: string | null,
   stop: AbortSignal,
+  onSpawn?: (pid: number) => void,
 ): Promise<Grade> {
   const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
     {
@@ -78,20 +87,6 @@ async function gradeSubmission(
       warnings: [],
     }
   );
-  if (test.command.length === 0 && !hasScenario(test)) {
-    return gradeWithoutRun("wrong", "there is no command");
-  }
-  try {
-    await Deno.stat(`${folder}/.`);
-  } catch (error) {
-    return gradeWithoutRun(
-      isTransient(error) ? "inconclusive" : "wrong",
-      `${folder}: ${describeFileError(error)}`,
-    );
-  }
-  // Look first, since the program may write files. Hidden ones, such as .git, are no solution.
-  const isEmpty = (await readdir(folder).catch(() => null))?.every((file) => file.startsWith("."));
-  const note = isEmpty ? "the folder is empty: " : "";
   // The test runs in another folder, so a topology file needs an absolute path.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
   const args = testArgs(
@@ -108,7 +103,9 @@ async function gradeSubmission(
   const child = spawnSelf(args, {
     cwd: folder,
     signal: stop,
+    ...sandbox && { clearEnv: true, env: sandboxEnvironment() },
     ownEnv: {
+      ...sandbox && encodeRequest(sandbox),
       // Like a process started by `mpcomm lab`, the child exits whenever this process exits.
       [LAB_VARIABLE]: "1",
       [STUDENT_VARIABLE]: truncate(escapeControls(name), MAX_TITLE_NAME_LENGTH).toWellFormed(),
@@ -117,6 +114,7 @@ async function gradeSubmission(
     stdout: "piped",
     stderr: "piped",
   });
+  onSpawn?.(child.pid);
   const { code, stdout, stderr } = await child.output();
   await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();
@@ -129,29 +127,37 @@ async function gradeSubmission(
       /^mpcomm test(?: sockets)?: /,
       "",
     );
-    // The options were already checked, so only the program itself can be missing.
-    const isProgramMissing = /^(?:Command not found|Can't run)/.test(reason);
+    // The program was handed in, so a command that isn't found is the machine's interpreter.
     return gradeWithoutRun(
-      isProgramMissing ? "wrong" : "inconclusive",
-      note + (reason || `its test exited with code ${code}`),
+      reason.startsWith("Can't run") ? "wrong" : "inconclusive",
+      reason || `its test exited with code ${code}`,
     );
   }
   const event = JSON.parse(verdictLine);
   const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } =
     event;
+  const stderrLines: string[] = event.stderr ?? witness?.stderr ?? [];
+  const mayLackFile = sandbox !== null && verdict !== "right" &&
+    [sentence ?? "", ...stderrLines].some((line) => FILE_ERROR.test(line));
   return {
     verdict,
     property,
-    sentence: sentence && note + sentence,
-    advice,
-    stderr: event.stderr ?? witness?.stderr ?? [],
+    sentence,
+    advice: mayLackFile ? [advice, describeSandbox(sandbox)].filter(Boolean).join(". ") : advice,
+    stderr: stderrLines,
     runs,
     seed,
     command: repeatCommand,
     report: eventLines("report").length > 0 ? reportPath : null,
     out: eventLines("out").length > 0 ? outPath : null,
     warnings: eventLines("warning").map((line) => JSON.parse(line).text),
+    isSafetyViolation: event.isSafetyViolation,
     checks: event.checks,
     unchecked: JSON.parse(eventLines("trial")[0] ?? "{}").unchecked,
   };
+}
+
+function describeSandbox({ visible }: SandboxRequest): string {
+  const paths = truncate(visible.map((path) => relative(".", path) || ".").join(", "), 200);
+  return `It ran in a sandbox, with the PATH's toolchains and only its own files (${paths})`;
 }

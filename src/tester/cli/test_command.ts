@@ -101,6 +101,8 @@ export const command: Command<TestOptions> = {
         const option = assignment === undefined ? "--scenario" : "--assignment";
         throw new UsageError(`${option}: applies only to sockets: write test sockets --grade FILE`);
       }
+    } else if (options.noSandbox) {
+      throw new UsageError("--no-sandbox: applies only to --grade, which isolates the programs");
     } else if (workload === undefined) {
       throw new UsageError(`WORKLOAD is missing: one of ${TEST_WORKLOADS.join(", ")}`);
     } else if (bin === undefined && !hasScenario(options) && !command[0] && !options.roles[0]) {

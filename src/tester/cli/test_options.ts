@@ -394,11 +394,16 @@ export const SHARED_OPTIONS = {
     "Print the scenario of the --assignment, in order to adapt it, and run nothing",
   ),
   noShrink: toggle(["--no-shrink"], "With --runs, don't shrink the run that fails"),
+  noSandbox: toggle(
+    ["--no-sandbox"],
+    "With --grade, don't isolate the programs: they run with your rights, and can read and " +
+      "change your files and each other's",
+  ),
   jobs: maybe(
     "--jobs",
     wholeNumber("N", { min: 1, max: 256 }),
-    "How many runs, or programs of a class, to test in parallel (default: one for each core; " +
-      "with sockets, as many as leave a core for each host)",
+    "The most runs, or programs of a class, to test in parallel (default: as many as the load " +
+      "allows; for the runs of one JSON program, one for each core)",
   ),
 };
 

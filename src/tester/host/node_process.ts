@@ -7,13 +7,15 @@ import type { Diagnostic } from "../protocol/replies.ts";
 import type { NodeError } from "../protocol/run_record.ts";
 import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
 import type { Reaper } from "./reaper.ts";
-import { describeExit, EXIT_127_ADVICE, SupervisedProcess } from "./supervised_process.ts";
+import { describeExit, EXIT_127_ADVICE, signalOf, SupervisedProcess } from "./supervised_process.ts";
 
 /** The program under test. */
 export interface Program {
   readonly command: readonly [string, ...string[]];
   /** The memory limit of a node, including its children. */
   readonly memoryBytes: number;
+  /** The command line that runs it in a sandbox, if it has one. */
+  readonly wrapped?: readonly string[] | undefined;
 }
 
 /** Receives a node's output and errors. */
@@ -61,16 +63,17 @@ export class NodeProcess {
     this.#listener = listener;
     const folder = `${reaper.folder}/${nodeName(node)}`;
     Deno.mkdirSync(folder, { recursive: true });
-    this.#process = new SupervisedProcess(program.command, { [DATA_VARIABLE]: folder }, reaper);
+    const { command, wrapped } = program;
+    this.#process = new SupervisedProcess(wrapped ?? command, { [DATA_VARIABLE]: folder }, reaper);
     const { child } = this.#process;
     child.on("error", (error: Error & { readonly code?: string }) => {
       if (PROGRAM_ERROR_CODES.includes(error.code ?? "")) {
-        this.#fail("end", diagnoseSpawnError(program.command[0], error));
+        this.#fail("end", diagnoseSpawnError(command[0], error));
       } else {listener.onFailure(
           new Error(`Can't start ${nodeName(node)}: ${error.message}`, { cause: error }),
         );}
     });
-    child.on("exit", (code, signal) => void this.#onExit(code, signal));
+    child.on("exit", (code, signal) => void this.#onExit(code, signal ?? (wrapped ? signalOf(code) : null)));
     if (!this.#process.isSpawned) return;
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#handleStdout(text));
     child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));
@@ -106,6 +109,12 @@ export class NodeProcess {
   kill(): void {
     this.#isFinished = true;
     this.#process.kill();
+  }
+
+  /** Ignores its exit from now on, and lets a sandbox's wrapper reap the program. */
+  release(): void {
+    this.#isFinished = true;
+    this.#process.resumeLeader();
   }
 
   /** Kills the process as an injected fault, while the run continues. */
@@ -199,7 +208,9 @@ export class NodeProcess {
     await this.#process.drain();
     const exitText = describeExit(code, signal);
     const { lines } = this.#lines;
-    this.#fail("end", {
+    // The machine or the sandbox may lack an interpreter, which is no student's fault.
+    const isUnstarted = this.#program.wrapped !== undefined && code === 127 && lines === 0;
+    this.#fail(isUnstarted ? "setUp" : "end", {
       sentence: lines === 0
         ? `${exitText} before it had printed a line`
         : `${exitText} after ${lines === 1 ? "its first line" : `${lines} lines`}`,

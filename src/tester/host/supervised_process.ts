@@ -2,6 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { EventEmitter } from "node:events";
+import { constants } from "node:os";
 import { PassThrough, Readable, Writable } from "node:stream";
 import type { ReadableStream as NodeReadableStream } from "node:stream/web";
 import { binaryVariables, userEnvironment, type Variables } from "../../os/environment.ts";
@@ -91,6 +92,11 @@ export class SupervisedProcess {
       advice: "Look for data that grows without bound, or raise the limit with --max-memory",
     };
   }
+}
+
+/** Returns the signal that a wrapped program's exit code stands for, as in a shell, or null. */
+export function signalOf(code: number | null): string | null {
+  return Object.entries(constants.signals).find(([, number]) => code === 128 + number)?.[0] ?? null;
 }
 
 export function describeExit(code: number | null, signal: string | null): string {

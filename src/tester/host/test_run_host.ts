@@ -7,8 +7,10 @@ import type { TranscriptData } from "../history/run_history.ts";
 import type { NodeError, RunRecord } from "../protocol/run_record.ts";
 import { type Phase, TestRun, type TestRunSettings } from "../protocol/test_run.ts";
 import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
+import type { NodeSandbox } from "./node_sandbox.ts";
 import { Reaper } from "./reaper.ts";
 import { INSPECTION_INTERVAL_MS, RunClock } from "./run_clock.ts";
+import { receivedRequest } from "./sandbox_plan.ts";
 import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
 
 export type { Program, TranscriptListener };
@@ -66,6 +68,7 @@ class TestRunHost {
   /** The processes that have buffered input. */
   #unflushed: NodeProcess[] = [];
   readonly #finished = Promise.withResolvers<void>();
+  #sandbox: NodeSandbox | null = null;
 
   constructor(settings: TestRunSettings, program: Program, hooks: RunHooks) {
     this.#program = program;
@@ -95,13 +98,15 @@ class TestRunHost {
   async run(): Promise<RunResult | null> {
     const { stop } = this.#hooks;
     const onAbort = () => this.#finished.resolve();
-    const inspectionTimer = setInterval(() => {
-      this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
-      this.#reaper.requestUpdate();
-    }, INSPECTION_INTERVAL_MS);
+    let inspectionTimer: ReturnType<typeof setInterval> | undefined;
     stop.addEventListener("abort", onAbort);
     let record: RunRecord | null = null;
     try {
+      await this.#openSandbox();
+      inspectionTimer = setInterval(() => {
+        this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
+        this.#reaper.requestUpdate();
+      }, INSPECTION_INTERVAL_MS);
       this.#testRun.start();
       this.#step();
       await this.#finished.promise;
@@ -111,10 +116,15 @@ class TestRunHost {
       stop.removeEventListener("abort", onAbort);
       clearInterval(inspectionTimer);
       this.#timer.stop();
+      if (this.#sandbox !== null) {
+        for (const process of this.#allProcesses) process.release();
+        await this.#sandbox.network[Symbol.asyncDispose]();
+      }
       for (const process of this.#allProcesses) process.kill();
       await this.#reaper[Symbol.asyncDispose]();
       await Promise.all(this.#allProcesses.map((process) => process.close()));
     }
+    await this.#sandbox?.network.close(); // Throws if the switch has failed, which kills the nodes.
     this.#transcript.close(this.#now());
     if (record === null) this.#hooks.onStopped?.(this.#partialRecord());
     return record && {
@@ -122,6 +132,13 @@ class TestRunHost {
       transcript: this.#transcript.relativeTo(this.#testRun.loadStartedAt ?? 0),
       stderrExcerpt: this.#transcript.stderrExcerpt(record.nodeError?.node ?? null),
     };
+  }
+
+  async #openSandbox(): Promise<void> {
+    const request = receivedRequest();
+    if (request === null) return;
+    const { openNodeSandbox } = await import("./node_sandbox.ts");
+    this.#sandbox = await openNodeSandbox(request, this.#reaper.folder, ".", this.#program.command);
   }
 
   /** Returns the history of a stopped run. Before the load phase, no fault has been injected. */
@@ -135,7 +152,8 @@ class TestRunHost {
   }
 
   #startNode(node: number): void {
-    const process = new NodeProcess(node, this.#program, this.#reaper, this.#listener);
+    const program = { ...this.#program, wrapped: this.#sandbox?.command };
+    const process = new NodeProcess(node, program, this.#reaper, this.#listener);
     this.#allProcesses.push(this.#nodes[node] = process);
   }
 

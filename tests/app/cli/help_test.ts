@@ -400,7 +400,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     ...["--order ORDER,...", "--uniform"],
     ...["--topology TOPOLOGY", "--link LINK", "--latency DURATION", "--faults FAULT,..."],
     ...["--seed SEED", "--runs K", "--max-memory BYTES", "--max-time DURATION", "--no-shrink"],
-    ...["--jobs N", "--trace", "--report FILE", "--out DIR", "--grade FILE"],
+    ...["--jobs N", "--trace", "--report FILE", "--out DIR", "--grade FILE", "--no-sandbox"],
   ],
   "test": [
     ...FAULTS.filter((option) => !option.startsWith("--failure-timeout")),
@@ -416,6 +416,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     ],
     ...["--max-time DURATION", "--no-shrink", "--jobs N", "--trace", "--report FILE"],
     "--grade FILE",
+    "--no-sandbox",
     "--out DIR",
     "--scenario FILE",
     "--assignment NAME",

@@ -169,13 +169,13 @@ testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
 );
 
 testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
-  "so does a program that is graded, through a copy of mpcomm",
+  "so does a program that is graded with --no-sandbox, through a copy of mpcomm",
   async () => {
     using folder = new TemporaryFolder();
     const env = hardEnvironment(`${folder}`);
     Deno.mkdirSync(`${folder}/ada`);
     Deno.writeTextFileSync(`${folder}/class`, `ada cp /proc/self/environ ${folder}/got\n`);
-    const words = [...mpcommWords(), "test", "echo", "--nodes", "1", "--grade", "class"];
+    const words = [...mpcommWords(), "test", "echo", "--no-sandbox", "--grade", "class"];
     const { stderr } = await run(words, { env, clearEnv: true, cwd: `${folder}` });
     assert.ok(Array.from(Deno.readDirSync(`${folder}`)).some(({ name }) => name === "got"), stderr);
     const { MPCOMM_DATA, MPCOMM_NODE, ...got } = parseEnvironment(

@@ -96,7 +96,8 @@ pythonTest("--grade takes Maelstrom's options, and keeps each test in a folder",
     `${folder}/class.txt`,
     `ada ${program}\nben --nemesis partition -- ${program}\ncy ./missing\n`,
   );
-  const line = `test -w echo --node-count 1 --time-limit 0.1 --grade ${folder}/class.txt`;
+  const line =
+    `test -w echo --node-count 1 --time-limit 0.1 --no-sandbox --grade ${folder}/class.txt`;
   const { code, events, stderr } = await runToEnd(
     `${line} ${LONG_TIMEOUT} --out ${folder}/out --json`.split(" "),
   );

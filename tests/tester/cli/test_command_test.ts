@@ -195,6 +195,7 @@ pythonTest(
     );
     const { code, events, stderr } = await runToEnd([
       "test",
+      "--no-sandbox",
       "--grade",
       `${folder}/class.csv`,
       "--timeout",
@@ -236,7 +237,7 @@ pythonTest("grading again removes old pages, and overwrites nothing else", async
   using folder = new TemporaryFolder();
   const file = `${folder}/class.txt`;
   const page = `${folder}/ada-echo.html`;
-  const args = ["test", "--grade", file, "--report", `${folder}`];
+  const args = ["test", "--no-sandbox", "--grade", file, "--report", `${folder}`];
   Deno.writeTextFileSync(file, "ada echo ./nothing\nben echo false");
   Deno.writeTextFileSync(page, "mine");
   await refuses(args, /ada-echo\.html already exists and is not an mpcomm report/);
@@ -265,9 +266,8 @@ pythonTest("the tests of a class end when their grader is killed", async () => {
   using folder = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/class.txt`, "ada echo --timeout 60m -- sleep 3600");
   const tag = new ProcessTag();
-  await using running = RunningProcess.start(["test", "--grade", `${folder}/class.txt`], {
-    env: tag.env,
-  });
+  const args = ["test", "--no-sandbox", "--grade", `${folder}/class.txt`];
+  await using running = RunningProcess.start(args, { env: tag.env });
   await tag.settle(4);
   running.kill("SIGKILL");
   await tag.settle(0);
@@ -301,14 +301,21 @@ ioTest("a folder for temporary files that is missing is named", async () => {
   assert.equal(code, 1);
 });
 
-pythonTest("a missing program is named also where stdout and stderr are the same", async () => {
+pythonTest("an unusable program is named also where stdout and stderr are the same", async () => {
   using folder = new TemporaryFolder();
-  Deno.writeTextFileSync(`${folder}/class.txt`, "name;email;command\nada;a@b.c;./nothing\nben;;");
+  Deno.writeTextFileSync(`${folder}/class.txt`, "name;email;command\nada;a@b.c;./node\nben;;");
+  Deno.writeTextFileSync(`${folder}/node`, "");
   const prefix = ["sh", "-c", 'exec "$@" 2>&1', "sh"];
-  const { stdout } = await runToEnd(["test", "echo", "--grade", `${folder}/class.txt`], { prefix });
+  const { stdout } = await runToEnd([
+    "test",
+    "echo",
+    "--no-sandbox",
+    "--grade",
+    `${folder}/class.txt`,
+  ], { prefix });
   assert.match(
     stdout,
-    /^ada, echo: Command not found: \.\/nothing\.\nben, echo: there is no command/m,
+    /^ada, echo: Can't run \.\/node: it is not executable.*\nben, echo: there is no command/m,
   );
 });
 

@@ -24,6 +24,8 @@ export interface CopyRequest {
   readonly args: readonly string[];
   /** The patterns of log files. Existing matches are stale, and are left out. */
   readonly logs: readonly string[];
+  /** Whether the programs may know of a path. Its folder has no symbolic links. */
+  readonly isListed?: (path: string) => boolean;
 }
 
 const MAX_COPIED_FILES = 1000;
@@ -83,7 +85,11 @@ export class CopyPlan {
       if (this.#mentionedNames.has(name)) return 0;
       return name.startsWith(".") ? 2 : 1;
     };
-    const names = tryToRead(() => readdirSync(resolve(this.#request.source, folder)));
+    const { source, isListed = () => true } = this.#request;
+    const names = tryToRead(() => {
+      const path = Deno.realPathSync(resolve(source, folder));
+      return readdirSync(path).filter((name) => isListed(join(path, name)));
+    });
     return names?.sort().sort((a, b) => rank(a) - rank(b)) ?? null;
   }
 

@@ -1,6 +1,7 @@
 /** What a virtual network needs from the machine, and the advice if something is missing. */
 
-import { CommandError, findCommand } from "../../../os/find_command.ts";
+import { isAbsolute } from "node:path";
+import { CommandError, DEFAULT_PATH, findCommand } from "../../../os/find_command.ts";
 
 /** Paths of executables. A program's own PATH may not contain them. */
 export interface NetworkTools {
@@ -73,9 +74,10 @@ function adviseOn(cause: string, read: ReadSetting): string {
   return "it needs a Linux that allows unprivileged user namespaces";
 }
 
-async function findTool(name: string, searchPath?: string): Promise<string> {
+/** Ignores relative folders of the PATH, because the current folder may be a student's. */
+async function findTool(name: string, searchPath = Deno.env.get("PATH") ?? DEFAULT_PATH): Promise<string> {
   try {
-    return await findCommand(name, searchPath);
+    return await findCommand(name, searchPath.split(":").filter(isAbsolute).join(":") || DEFAULT_PATH);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     throw unsupported(`${name} isn't on the PATH`, "install util-linux");

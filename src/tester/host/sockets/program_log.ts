@@ -178,6 +178,8 @@ export function matchesWildcard(pattern: string, path: string): boolean {
 function readFile({ path, sizeBytes }: LogFile): Uint8Array {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
+    // A program may replace a folder with a link to files that it can't read itself.
+    if (Deno.readLinkSync(`/proc/self/fd/${fd}`) !== path) throw new Error(`${path} has a link`);
     const bytes = new Uint8Array(sizeBytes);
     return bytes.subarray(0, readSync(fd, bytes));
   } finally {

@@ -17,7 +17,7 @@ import type { Instance } from "../../protocol/sockets/scenario.ts";
 import type { TextSource } from "../../protocol/sockets/script.ts";
 import type { EntryCount } from "../../protocol/sockets/socket_run.ts";
 import type { Reaper } from "../reaper.ts";
-import { describeExit, EXIT_127_ADVICE, SupervisedProcess } from "../supervised_process.ts";
+import { describeExit, EXIT_127_ADVICE, signalOf, SupervisedProcess } from "../supervised_process.ts";
 import {
   type ErrorListener,
   FileLog,
@@ -25,7 +25,7 @@ import {
   type ProgramLog,
   StreamLog,
 } from "./program_log.ts";
-import { signalOf, type VirtualNetwork } from "./virtual_network.ts";
+import type { VirtualNetwork } from "./virtual_network.ts";
 
 export type OutputStream = "stdout" | "stderr";
 
@@ -108,13 +108,16 @@ export class SocketProcess {
       : log && new StreamLog(listener.onError);
     this.#output = context.keepsOutput ? new StreamLog(listener.onError) : null;
     this.#terminal = new PseudoTerminal(
+      context.network.root,
       (bytes) => this.#handleOutput("stdout", bytes),
       listener.onFailure,
     );
     const launcher = ["/bin/sh", "-c", LAUNCH_SCRIPT, "sh", this.#terminal.path, ...command];
+    // A variable such as LD_PRELOAD must not affect the wrappers, which start outside the sandbox.
+    const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
     this.#process = new SupervisedProcess(
-      context.network.wrap(host, launcher, context.folder),
-      { ...defaultEnvironment(), ...environment },
+      context.network.wrap(host, ["/usr/bin/env", "--", ...variables, ...launcher], context.folder),
+      defaultEnvironment(),
       context.reaper,
     );
     const { child } = this.#process;

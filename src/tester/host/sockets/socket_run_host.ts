@@ -17,6 +17,7 @@ import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/socket
 import { type EntryCount, type RunRules, SocketRun } from "../../protocol/sockets/socket_run.ts";
 import { Reaper } from "../reaper.ts";
 import { INSPECTION_INTERVAL_MS, RunClock } from "../run_clock.ts";
+import { planSandbox, receivedRequest } from "../sandbox_plan.ts";
 import type { RunHooks, RunResult } from "../test_run_host.ts";
 import { Transcript } from "../transcript.ts";
 import { type OutputStream, type ProcessListener, SocketProcess } from "./socket_process.ts";
@@ -60,12 +61,16 @@ export async function executeSocketRun(
   const programFiles = tryToRead(() => readdirSync(folder)) ?? [];
   const { instances, script } = instantiate(scenario, folders, programFiles);
   await checkCommands(instances, scenario, folder);
-  const notes = await folders.create(instances, hooks.stop);
+  const request = receivedRequest();
+  const commands = instances.map(({ command }) => command);
+  const sandbox = request && planSandbox(request, reaper.folder, commands);
+  const notes = await folders.create(instances, sandbox, hooks.stop);
   if (hooks.stop.aborted) return null;
   await using network = await VirtualNetwork.open({
     ...settings.network,
     hosts: scenario.hosts,
     readOnlyRoot: folders.readOnlyRoot,
+    sandbox,
   });
   if (hooks.stop.aborted) return null;
   host = new SocketRunHost(settings, hooks, { instances, script, reaper, folders, network });

@@ -3,9 +3,10 @@
  * namespaces belong to a child process, the switch (`switch/switch_process.ts`).
  */
 
-import { constants } from "node:os";
 import { resolve } from "node:path";
 import type { PlannedPartition } from "../../../base/fault_plan.ts";
+import { libc } from "../../../os/libc.ts";
+import { listInheritableDescriptors } from "../../../os/open_files.ts";
 import { signalGroup } from "../../../os/process_groups.ts";
 import { spawnSelf } from "../../../os/self_command.ts";
 import type { Flight } from "../../protocol/run_record.ts";
@@ -29,7 +30,7 @@ import { mapAllIds, mapsAllIds, userNamespaceArgs } from "./user_namespace.ts";
 export type { NetworkSettings };
 
 /** The switch keeps the user's id, and has all capabilities within its namespaces. */
-const UNSHARE_OPTIONS = ["--keep-caps", "--net", "--mount", "--pid", "--kill-child"];
+const UNSHARE_OPTIONS = ["--keep-caps", "--net", "--mount", "--pid", "--ipc", "--kill-child"];
 
 const SWITCH_VARIABLES = {
   // The advice depends on the text of errors.
@@ -59,10 +60,13 @@ exec 3>&2 2>/dev/null
 (exec "$@" 2>&3 3>&-)
 exit $?`;
 
-/** Returns the signal that a wrapped program's exit code stands for, as in a shell, or null. */
-export function signalOf(code: number | null): string | null {
-  return Object.entries(constants.signals).find(([, number]) => code === 128 + number)?.[0] ?? null;
-}
+/**
+ * Keeps root's programs from getting capabilities, with which they could undo a sandbox's mounts.
+ * It still has those itself, so it isn't looked up on the PATH.
+ */
+const DROP_ROOT = ["/usr/bin/setpriv", "--securebits=+noroot,+noroot_locked"];
+
+const FIOCLEX = 0x5451n;
 
 export class VirtualNetwork implements AsyncDisposable {
   /** Resolves if the switch fails. Its programs are killed, possibly before that. */
@@ -70,6 +74,7 @@ export class VirtualNetwork implements AsyncDisposable {
   /** The packets that had a watched word. */
   readonly sightings: Sighting[] = [];
   readonly #tools: NetworkTools;
+  readonly #isSandbox: boolean;
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #ready = Promise.withResolvers<void>();
@@ -86,14 +91,19 @@ export class VirtualNetwork implements AsyncDisposable {
     const problem = describeInvalidHosts(settings.hosts);
     if (problem !== null) throw new RangeError(problem);
     const tools = await findNetworkTools();
-    const network = new VirtualNetwork(tools, await spawnSwitch(tools));
+    // A descriptor that the user's shell left open would lead out of the sandbox.
+    for (const fd of settings.sandbox ? listInheritableDescriptors() : []) {
+      libc("ioctl")(fd, FIOCLEX, null);
+    }
+    const network = new VirtualNetwork(tools, await spawnSwitch(tools), Boolean(settings.sandbox));
     await network.#send({ kind: "open", settings });
     await Promise.race([network.#ready.promise, network.#record]);
     return network;
   }
 
-  private constructor(tools: NetworkTools, child: Deno.ChildProcess) {
+  private constructor(tools: NetworkTools, child: Deno.ChildProcess, isSandbox: boolean) {
     this.#tools = tools;
+    this.#isSandbox = isSandbox;
     this.#child = child;
     this.#input = this.#child.stdin.getWriter();
     this.#record = this.#supervise();
@@ -103,6 +113,11 @@ export class VirtualNetwork implements AsyncDisposable {
   /** For tests that pause or kill the switch, and the benchmark that measures its memory. */
   get switchPid(): number {
     return this.#opened!.pid;
+  }
+
+  /** What to put before one of the hosts' absolute paths, in order to reach it from outside. */
+  get root(): string {
+    return this.#isSandbox ? `/proc/${this.switchPid}/root` : "";
   }
 
   /**
@@ -119,9 +134,11 @@ export class VirtualNetwork implements AsyncDisposable {
       "--preserve-credentials",
       "--mount",
       "--pid",
+      "--ipc",
       "--no-fork",
       `--net=/proc/${pid}/fd/${net}`,
       `--uts=/proc/${pid}/fd/${uts}`,
+      ...this.#isSandbox && Deno.uid() === 0 ? DROP_ROOT : [],
     ];
     return [...enter, "/bin/sh", "-c", PARENT_SCRIPT, "sh", resolve(cwd), ...command];
   }

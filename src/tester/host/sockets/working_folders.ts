@@ -23,6 +23,7 @@ import {
   type Scenario,
   type ScenarioFile,
 } from "../../protocol/sockets/scenario.ts";
+import { isListed, type Sandbox } from "../sandbox.ts";
 import { CopyPlan, type CopyStep } from "./copy_plan.ts";
 
 export class WorkingFolders implements RunPaths {
@@ -57,11 +58,17 @@ export class WorkingFolders implements RunPaths {
   }
 
   /** Creates all files, and returns notes on what couldn't be copied. */
-  async create(instances: readonly Instance[], stop: AbortSignal): Promise<readonly string[]> {
+  async create(
+    instances: readonly Instance[],
+    sandbox: Sandbox | null,
+    stop: AbortSignal,
+  ): Promise<readonly string[]> {
+    const mayRead = (path: string): boolean => sandbox === null || isListed(sandbox, path);
     const plan = new CopyPlan({
       source: this.#source,
       args: instances.flatMap(({ command }) => command),
       logs: instances.flatMap(({ log }) => log?.kind === "file" ? [log.path] : []),
+      isListed: mayRead,
     });
     try {
       Deno.writeTextFileSync(this.machines, formatMachines(this.#scenario));
@@ -73,7 +80,7 @@ export class WorkingFolders implements RunPaths {
         await pause(0); // Serve signals and concurrent runs.
       }
       for (const { host, files } of instances) {
-        for (const file of files) this.#write(file, this.paths[host]!);
+        for (const file of files) this.#write(file, this.paths[host]!, mayRead);
       }
       for (const path of plan.neighbours) this.#link(path, join(this.#copyRoot, path));
     } catch (cause) {
@@ -98,9 +105,10 @@ export class WorkingFolders implements RunPaths {
   }
 
   /** Replaces a file instead of writing to it, because it may be a link, or read-only. */
-  #write({ path, text, appends }: ScenarioFile, folder: string): void {
+  #write({ path, text, appends }: ScenarioFile, folder: string, mayRead: (path: string) => boolean): void {
     const target = join(folder, path);
-    const original = appends ? tryToRead(() => Deno.readFileSync(join(this.#source, path))) : null;
+    const source = appends ? tryToRead(() => Deno.realPathSync(join(this.#source, path))) : null;
+    const original = source && mayRead(source) ? tryToRead(() => Deno.readFileSync(source)) : null;
     Deno.mkdirSync(dirname(target), { recursive: true });
     rmSync(target, { force: true });
     Deno.writeFileSync(target, original ?? new Uint8Array());

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RING_SLOTS } from "../../../../src/tester/host/sockets/switch/packet_socket.ts";
-import { signalOf } from "../../../../src/tester/host/sockets/virtual_network.ts";
+import { signalOf } from "../../../../src/tester/host/supervised_process.ts";
 import { MAX_HOSTS } from "../../../../src/tester/protocol/sockets/addresses.ts";
 import { canRun, has, testWith } from "../../../requirements.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";

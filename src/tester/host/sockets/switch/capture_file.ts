@@ -18,6 +18,8 @@ export class CaptureFile {
   readonly #path: string;
   readonly #maxBytes: number;
   readonly #buffer = Buffer.alloc(BUFFER_BYTES);
+  /** It stays open until the switch exits, because a sandbox hides the path. */
+  #file: Deno.FsFile | undefined;
   #bufferedBytes = 0;
   #writtenBytes = 0;
   #hitLimit = false;
@@ -48,7 +50,8 @@ export class CaptureFile {
   flush(): void {
     const bytes = this.#buffer.subarray(0, this.#bufferedBytes);
     try {
-      Deno.writeFileSync(this.#path, bytes, { append: this.#writtenBytes > 0 });
+      this.#file ??= Deno.createSync(this.#path);
+      for (let at = 0; at < bytes.length;) at += this.#file.writeSync(bytes.subarray(at));
     } catch (error) {
       throw new Error(`Cannot write ${this.#path}: ${describeFileError(error)}`, { cause: error });
     }

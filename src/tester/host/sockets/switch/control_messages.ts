@@ -13,6 +13,7 @@ import type { NetworkRecord } from "../../../protocol/sockets/network_record.ts"
 import type { SwitchRecord } from "../../../protocol/sockets/packet_switch.ts";
 import type { NetworkRequest } from "../../../protocol/sockets/script.ts";
 import type { Sighting } from "../../../protocol/sockets/word_watch.ts";
+import type { Sandbox } from "../../sandbox.ts";
 import type { HostNamespaces } from "./host_namespaces.ts";
 
 export interface NetworkSettings {
@@ -25,6 +26,8 @@ export interface NetworkSettings {
   readonly keepsFlights: boolean;
   /** An empty folder in which the hosts see all of the machine's files, read-only. */
   readonly readOnlyRoot?: string;
+  /** If there is one, the hosts see only its files. It needs a `readOnlyRoot`. */
+  readonly sandbox?: Sandbox | null;
 }
 
 /** "open" comes first. The end of the input closes the network. */

@@ -25,7 +25,7 @@ import {
   type HostNamespaces,
   readCounter,
 } from "./host_namespaces.ts";
-import { mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
+import { enterSandbox, mountProc, mountReadOnlyRoot, mountResolverFiles } from "./mounts.ts";
 import { SwitchHost } from "./switch_host.ts";
 
 const SIGCHLD = 17;
@@ -73,14 +73,17 @@ function setUp(
   settings: NetworkSettings,
   capture: CaptureFile | null,
 ): { opened: Opened; host: SwitchHost } {
+  const { hosts, sandbox, readOnlyRoot } = settings;
   try {
     const pid = Number(Deno.readLinkSync("/proc/self"));
-    mountResolverFiles(settings.hosts);
+    mountResolverFiles(hosts);
     mountProc();
-    if (settings.readOnlyRoot !== undefined) mountReadOnlyRoot(settings.readOnlyRoot);
     randomizePids();
+    const namespaces = createHosts(hosts);
+    if (sandbox) enterSandbox(sandbox, readOnlyRoot!);
+    if (readOnlyRoot !== undefined) mountReadOnlyRoot(readOnlyRoot);
     return {
-      opened: { kind: "opened", pid, namespaces: createHosts(settings.hosts) },
+      opened: { kind: "opened", pid, namespaces },
       host: new SwitchHost(settings, capture, (sighting) => reply({ kind: "sighting", sighting })),
     };
   } catch (error) {
