@@ -99,7 +99,7 @@ Deno.test("on a machine that others keep busy, failures are repeated once, and n
   const wrong = { threads: (second) => second === 0 ? 1 : 0.02, isWrong: true };
   const stats = grade([...times(15, SLEEPER), ...times(15, wrong)], { foreign: 10 });
   assert.deepEqual([stats.wrong, stats.repeats, stats.rounds], [15, 15, 2]);
-  assert.ok(stats.seconds <= 400, `${stats.seconds} s`);
+  assert.ok(stats.seconds <= 300, `${stats.seconds} s`);
 });
 
 Deno.test("--jobs is a limit, and a test that ran alone is never repeated", () => {
