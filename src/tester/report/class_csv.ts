@@ -173,7 +173,8 @@ export class GradeSheet {
   }
 
   #findColumn(title: string): number {
-    return this.#header.findIndex((cell) => toTitle(cell) === normalize(title));
+    const wanted = normalize(title).toLowerCase();
+    return this.#header.findIndex((cell) => fromCell(cell).toLowerCase() === wanted);
   }
 
   #get(row: readonly string[], title: string): string {
@@ -181,7 +182,9 @@ export class GradeSheet {
   }
 
   #has(row: readonly string[], title: string, text: string): boolean {
-    return this.#get(row, title) === normalize(text);
+    const cell = this.#get(row, title);
+    // A spreadsheet may have given a count decimal places.
+    return [cell, cell.replace(/(?<=^\d+)[.,]0+$/, "")].includes(normalize(text));
   }
 
   #set(row: string[], title: string, text: string): void {
@@ -237,7 +240,7 @@ function asText(text: string): string {
 
 /** Removes the differences that saving or retyping a text may cause. */
 function normalize(text: string): string {
-  return text.normalize().trim();
+  return text.normalize().replaceAll("\u00a0", " ").trim();
 }
 
 /** Returns a cell's normalized text, without the apostrophe of `asText`. */

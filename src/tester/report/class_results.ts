@@ -57,7 +57,7 @@ export function listCheckColumns({ columns, students }: ClassResults): CheckColu
     ),
   );
   const isAmbiguous = (column: string, name: string) =>
-    laterTests.has(column) || columns.includes(name) || FIXED_TITLES.includes(name);
+    laterTests.has(column) || [...columns, ...FIXED_TITLES].includes(name.toLowerCase());
   const titleChecks = ([column, { checks }]: [string, TestResult]): [string, Verdict][] =>
     [...checks].map(([name, verdict]) => [isAmbiguous(column, name) ? `${column}: ${name}` : name, verdict]);
   const rows = students.map(({ results }) => new Map([...results].flatMap(titleChecks)));

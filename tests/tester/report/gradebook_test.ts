@@ -131,6 +131,14 @@ Deno.test("names match without their apostrophe, and in another normalization", 
   ]);
 });
 
+Deno.test("a title's case, a count's decimals and a non-breaking space change nothing", () => {
+  const folder = new Folder();
+  folder.grade({ "Ada L": "a." });
+  folder.csv = `${HEADER.toUpperCase()}\nAda\u00a0L,0.0,1.0,wrong,a.`;
+  assert.deepEqual(folder.grade({ "Ada L": null }), []);
+  assert.deepEqual(folder.lines, [HEADER.toUpperCase(), "Ada\u00a0L,1,1.0,right,"]);
+});
+
 Deno.test("another assignment gets columns of its own, and renames none", () => {
   const folder = new Folder();
   const chat = { test: "sockets", options: "--assignment chat" };
