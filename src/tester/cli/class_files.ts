@@ -16,7 +16,11 @@ import { tryLockPath } from "../../os/file_lock.ts";
 import { SHAREABLE } from "../../os/file_modes.ts";
 import { describeFileError, readTextFile, resolvePath, withErrorLocation } from "../../os/files.ts";
 import { loadReportAssets } from "../../report/cli/report_assets.ts";
-import { checkOutputFile, chooseIndexFile, makeOutputFolder } from "../../report/cli/write_report.ts";
+import {
+  checkOutputFile,
+  chooseIndexFile,
+  makeOutputFolder,
+} from "../../report/cli/write_report.ts";
 import { GradeSheet } from "../report/class_csv.ts";
 import { renderClassIndex } from "../report/class_index.ts";
 import type { ClassResults } from "../report/class_results.ts";

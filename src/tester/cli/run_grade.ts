@@ -67,7 +67,10 @@ const DEFINING_FIELDS: readonly (keyof TestFlags)[] = [
   "nemesis",
 ];
 
-type Outcome = Omit<Grade, "verdict"> & { readonly verdict: Grade["verdict"] | "not handed in" };
+interface Outcome extends Omit<Grade, "verdict"> {
+  readonly verdict: Grade["verdict"] | "not handed in";
+  readonly repeats: number;
+}
 
 const NOT_HANDED_IN: Outcome = {
   verdict: "not handed in",
@@ -76,6 +79,7 @@ const NOT_HANDED_IN: Outcome = {
   advice: null,
   stderr: [],
   runs: 0,
+  repeats: 0,
   seed: null,
   command: null,
   report: null,
@@ -102,7 +106,7 @@ export async function runGrade(
   }
   const gradeSubmission = await openGrader(options);
   const present = submissions.filter((each) => files.get(each)!.absence === null);
-  const queue = await openGradingQueue(present, options, terminal);
+  const queue = await openGradingQueue(present, options);
   // Every test needs a temporary folder. Without one, fail before anybody is graded.
   await Deno.remove(makeTemporaryFolder());
   using classFiles = await openClassFiles(file, submissions, options, terminal);
@@ -120,7 +124,9 @@ export async function runGrade(
   const reportPaths = listPaths(options.report, ".html");
   const outPaths = listPaths(options.out, "");
   for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
-  for (const outPath of outPaths.values()) (await openOutFolder(outPath, terminal))[Symbol.dispose]();
+  for (const outPath of outPaths.values()) {
+    (await openOutFolder(outPath, terminal))[Symbol.dispose]();
+  }
   using signals = catchSignals({ terminal });
   terminal.print(
     `Grading ${plural(present.length, "test")}, ${queue.pace}, all from seed ${seed}.`,
@@ -128,19 +134,32 @@ export async function runGrade(
   const grades = new Map<Submission, Outcome>();
   const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
-  const runTest = async (submission: Submission, stop: AbortSignal): Promise<Grade> => {
+  // An interrupted test may have replaced its report, although its earlier result stays.
+  const oldReports = new Map<Submission, Uint8Array | null>();
+  const runTest = async (
+    submission: Submission,
+    stop: AbortSignal,
+    onSpawn: (pid: number) => void,
+  ) => {
     const reportPath = reportPaths.get(submission) ?? null;
     const outPath = outPaths.get(submission) ?? null;
-    const oldReport = reportPath && await Deno.readFile(reportPath).catch(() => null);
-    const grade = await gradeSubmission(submission, files.get(submission)!, reportPath, outPath, stop);
-    // An interrupted test reports on the runs that it has finished, but its old grade stays.
-    if (stop.aborted && oldReport) await Deno.writeFile(reportPath, oldReport);
-    return grade;
+    if (reportPath !== null && !oldReports.has(submission)) {
+      oldReports.set(submission, await Deno.readFile(reportPath).catch(() => null));
+    }
+    return await gradeSubmission(
+      submission,
+      files.get(submission)!,
+      reportPath,
+      outPath,
+      stop,
+      onSpawn,
+    );
   };
   const onGraded = (submission: Submission, grade: Outcome): void => {
     const { name, folder, test: { workload } } = submission;
     const { column } = places.get(submission)!;
     grades.set(submission, grade);
+    oldReports.delete(submission);
     for (const text of grade.warnings) terminal.warn(escapeControls(`${name}, ${column}: ${text}`));
     terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
     showProgress();
@@ -149,10 +168,16 @@ export async function runGrade(
     if (absence !== null) onGraded(submission, { ...NOT_HANDED_IN, sentence: absence });
   }
   await queue.run(runTest, onGraded, signals.stop);
+  for (const [submission, page] of oldReports) {
+    if (page !== null) await Deno.writeFile(reportPaths.get(submission)!, page);
+  }
   const command = gradingCommandLine(file, { ...options, seed });
   const table = new Gradebook();
   for (const [submission, { column }] of places) {
-    table.set(submission.name, column, { ...toResult(submission, grades.get(submission)), command });
+    table.set(submission.name, column, {
+      ...toResult(submission, grades.get(submission)),
+      command,
+    });
   }
   terminal.result(formatResults(table.results, terminal));
   // If no test could even start, the machine is at fault: write nothing, and keep the old reports.
@@ -163,7 +188,9 @@ export async function runGrade(
     const earlier = gradebook.find(name, column)?.verdict;
     if (earlier !== undefined && !replaces(grade, earlier)) {
       const cause = grade?.verdict === "not handed in" ? grade.verdict : "not graded";
-      terminal.warn(escapeControls(`${name}, ${column}: ${cause} this time, so it stays ${earlier}`));
+      terminal.warn(
+        escapeControls(`${name}, ${column}: ${cause} this time, so it stays ${earlier}`),
+      );
       continue;
     }
     gradebook.set(name, column, table.find(name, column)!);
@@ -211,7 +238,13 @@ async function openClassFiles(
   if (folder === undefined) return null;
   const { ClassFiles } = await import("./class_files.ts");
   const option = report === undefined ? "--out" : "--report";
-  return await ClassFiles.open(folder, option, roster, submissions.map(({ name }) => name), terminal);
+  return await ClassFiles.open(
+    folder,
+    option,
+    roster,
+    submissions.map(({ name }) => name),
+    terminal,
+  );
 }
 
 /** Formats the defining options. The scenario's path doesn't depend on the working folder. */
@@ -257,6 +290,7 @@ function gradingCommandLine(file: string, options: TestOptions): string {
     ...workload === undefined ? [] : [workload],
     ...optionArgs({ "--grade": file, "--report": report, "--out": out }),
     ...formatFlags(options),
+    ...options.noSandbox ? ["--no-sandbox"] : [],
   ]);
 }
 

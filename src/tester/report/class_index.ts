@@ -71,7 +71,9 @@ function renderSummary({ students, csvFile }: ClassIndex): string {
   return `${banner}<p class="prose">${plural(students.length, "student")}, ` +
     `${plural(testCount, "test")}: ${count("right")} right, ${count("wrong")} wrong, ` +
     `${count("inconclusive")} inconclusive${missing}. ` +
-    `For a spreadsheet, with your own edits: <a href="${escapeHtml(csvFile)}">${escapeHtml(csvFile)}</a>.</p>`;
+    `For a spreadsheet, with your own edits: <a href="${escapeHtml(csvFile)}">${
+      escapeHtml(csvFile)
+    }</a>.</p>`;
 }
 
 function renderTable(index: ClassIndex): string {

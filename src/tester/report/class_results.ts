@@ -59,7 +59,9 @@ export function listCheckColumns({ columns, students }: ClassResults): CheckColu
   const isAmbiguous = (column: string, name: string) =>
     laterTests.has(column) || [...columns, ...FIXED_TITLES].includes(name.toLowerCase());
   const titleChecks = ([column, { checks }]: [string, TestResult]): [string, Verdict][] =>
-    [...checks].map(([name, verdict]) => [isAmbiguous(column, name) ? `${column}: ${name}` : name, verdict]);
+    [...checks].map((
+      [name, verdict],
+    ) => [isAmbiguous(column, name) ? `${column}: ${name}` : name, verdict]);
   const rows = students.map(({ results }) => new Map([...results].flatMap(titleChecks)));
   const tests = students.flatMap(({ results }) => [...results]);
   const classChecks = tests.filter(([, { isAdapted }]) => !isAdapted).flatMap(titleChecks);

@@ -11,7 +11,8 @@ import { PROGRAMS, PYTHON, pythonTest } from "./python.ts";
 /** Writes a roster into the folder, and returns the arguments that grade it into the same one. */
 function gradeArgs(folder: TemporaryFolder, roster: string, file = "class.csv"): string[] {
   Deno.writeTextFileSync(`${folder}/${file}`, `name;workload;command\n${roster}\n`);
-  return ["test", "--grade", `${folder}/${file}`, "--report", `${folder}`, "--timeout", "60s"];
+  const options = ["--report", `${folder}`, "--timeout", "60s", "--no-sandbox"];
+  return ["test", "--grade", `${folder}/${file}`, ...options];
 }
 
 function read(folder: TemporaryFolder, file: string): string {
@@ -36,7 +37,10 @@ pythonTest("the index links to each student's page, which has the student's name
   assert.deepEqual(new Set(links.map(decodeURIComponent)), new Set([...files, "σασ-echo-2.html"]));
   for (const link of links) assert.ok(list(folder).includes(decodeURIComponent(link)), link);
   assert.match(index, /5 students, 5 tests: 1 right, 3 wrong, 0 inconclusive, 1 not handed in/);
-  assert.match(index, /<code>mpcomm test --grade \S+ --report \S+ --timeout 1m --seed \d+</);
+  assert.match(
+    index,
+    /<code>mpcomm test --grade \S+ --report \S+ --timeout 1m --seed \d+ --no-sandbox</,
+  );
   assert.match(read(folder, "_b_山-echo.html"), /<title>\.\.\/&#60;b&#62;山, echo: false - mpcomm/);
   assert.match(read(folder, "_b_山-echo.html"), /"classIndex":"index.html"/);
   assert.match(
@@ -67,6 +71,7 @@ pythonTest("the CSV file tells a missing submission from a wrong one", async () 
     `${folder}`,
     "--timeout",
     "60s",
+    "--no-sandbox",
   ]);
   const [, ...grades] = read(folder, "grades.csv").split("\r\n");
   for (const [i, [, reason]] of rows.entries()) assert.match(grades[i], reason);

@@ -169,7 +169,7 @@ Deno.test("a file of 0.2.0 merges, and loses no text that may be an edit", () =>
   ]);
 });
 
-Deno.test("a file name is never another result's, whoever is graded", () => {
+Deno.test("a file name is never another result's, in any later grading", () => {
   const first = new Gradebook();
   for (const name of ["A B", "a-b"]) first.place(name, "echo", "");
   const imported = Gradebook.fromRows(
