@@ -11,6 +11,7 @@ import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { describeFileError, resolvePath } from "../../os/files.ts";
+import { ancestry } from "../host/sandbox.ts";
 import { type CommandPaths, findCommandPaths, isFolder, isNamedAfter } from "./command_paths.ts";
 import type { Submission } from "./roster.ts";
 import { parseScenario } from "./sockets/scenario_file.ts";
@@ -71,7 +72,7 @@ function readLine({ name, test, folder: typedFolder }: Submission, classScenario
   if (!hasScenario(test)) return { name, folder, ...findCommandPaths(test.command, folder, name) };
   // A scenario in a student's folder may be the student's work, so it makes nothing visible.
   const isTeachers = test.scenario !== undefined &&
-    (test.scenario === resolve(classScenario) || !ancestors(test.scenario).includes(typedFolder));
+    (test.scenario === resolve(classScenario) || !ancestry(test.scenario).includes(typedFolder));
   const commands = isTeachers ? readScenarioCommands(test) : test.roles.map((role) => role.command);
   const paths = commands.flatMap((command) => findCommandPaths(command, folder, name).paths);
   const hasSubfolder = paths.some((path) => isNamedAfter(relative(folder, dirname(path)), name));
@@ -99,7 +100,7 @@ function findClaims(lines: readonly Line[], classFolder: string): Claim[] {
   const isOwn = (path: string) => path !== classFolder && users.get(path)!.size <= half;
   return lines.map((line) => {
     const { folder, program, paths } = line;
-    const inside = paths.filter((path) => ancestors(path).includes(folder));
+    const inside = paths.filter((path) => ancestry(path).includes(folder));
     const candidates = program === null ? inside : [program, ...inside];
     const fallback = folder === classFolder ? candidates[0] ?? folder : folder;
     const anchor = [folder, ...candidates].find(isOwn) ?? fallback;
@@ -119,11 +120,11 @@ function findView(
   const team = new Set(claims.flatMap((each) => anchors.has(each.anchor) ? each.name : []));
   const classmates = claims.filter((each) => !team.has(each.name));
   const foreign = [...new Set(classmates.flatMap((each) => each.own))];
-  const taken = new Set(foreign.flatMap((path) => [...ancestors(path), stemOf(path)]));
+  const taken = new Set(foreign.flatMap((path) => [...ancestry(path), stemOf(path)]));
   // These folders have more than the class's files.
-  const general = new Set([homedir(), tmpdir()].map(resolvePath).flatMap(ancestors));
+  const general = new Set([homedir(), tmpdir()].map(resolvePath).flatMap(ancestry));
   const reserved = new Set([
-    ...[classFolder, ...teachers].flatMap(ancestors),
+    ...[classFolder, ...teachers].flatMap(ancestry),
     ...general,
     ...taken,
   ]);
@@ -132,10 +133,10 @@ function findView(
 
   // The student's folder has their name, or lies beside the classmates', or has the program.
   const foldersTo = (path: string) =>
-    ancestors(path).filter((each) => isFolder(each) && !isShared(each));
+    ancestry(path).filter((each) => isFolder(each) && !isShared(each)).reverse();
   const hasClassmates = (path: string) =>
     taken.has(path) && (path === classFolder || !general.has(path));
-  const inside = paths.filter((path) => anchor !== folder || ancestors(path).includes(folder));
+  const inside = paths.filter((path) => anchor !== folder || ancestry(path).includes(folder));
   const besideClassmates = foldersTo(anchor).find((path) => hasClassmates(dirname(path)));
   const home =
     [anchor, ...inside].flatMap(foldersTo).find((path) => isNamedAfter(basename(path), name)) ??
@@ -152,18 +153,18 @@ function findView(
   const shown = new Set<string>();
   // Outer paths come first: a link in a visible folder is a student's work, and isn't followed.
   for (const path of [home, ...named].filter(existsSync).sort((a, b) => a.length - b.length)) {
-    if (ancestors(path).some((each) => shown.has(each))) continue;
+    if (ancestry(path).some((each) => shown.has(each))) continue;
     if (isFolder(path) && isShared(path)) {
       const entries = readdirSync(path).map((entry) => join(path, entry));
       for (const entry of entries.filter(isLibrary)) shown.add(entry);
     } else if (isFolder(path) || !isLink(path) || !own.includes(path)) shown.add(path);
   }
   const visible = [...new Set([...shown].map(resolvePath))];
-  const needed = new Set([classFolder, ...visible].flatMap(ancestors));
+  const needed = new Set([classFolder, ...visible].flatMap(ancestry));
   // They may be below a toolchain. A classmate's link must not hide its target.
   const programs = classmates.map((each) => each.anchor).filter((path) =>
     taken.has(path) && resolvePath(path) === path &&
-    !ancestors(path).some((each) => shown.has(each))
+    !ancestry(path).some((each) => shown.has(each))
   );
   return {
     visible,
@@ -190,14 +191,9 @@ function describeAbsence(
     }
   }
   if (program === null || isFolder(program)) return null;
-  return ancestors(resolvePath(program)).some((path) => visible.includes(path))
+  return ancestry(resolvePath(program)).some((path) => visible.includes(path))
     ? null
     : `${relative(classFolder, program)} is only a link to a file outside the submission`;
-}
-
-/** Returns the folders above a path, from the root on, and the path itself. */
-function ancestors(path: string): string[] {
-  return dirname(path) === path ? [path] : [...ancestors(dirname(path)), path];
 }
 
 /** Returns what a source's path has in common with a compiler's output, such as `Ben$1.class`. */
