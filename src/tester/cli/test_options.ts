@@ -295,8 +295,8 @@ export const claimOptions = object("What the program promises", {
   ),
   availability: declareOption(
     OPTION_PARSERS.availability,
-    "The share of requests to running nodes that must succeed (default: 100% for echo; " +
-      "otherwise, a run with less than 10% is inconclusive)",
+    "The share of requests to running nodes that must succeed (default: all, in a run without " +
+      "faults; otherwise, less than 10% is inconclusive)",
   ),
   timeoutMs: declareOption(
     OPTION_PARSERS.timeoutMs,
@@ -330,7 +330,7 @@ export const faultOptions = object("Faults", {
   link: linkOption("Delay, loss and other faults of the links between nodes"),
   latencyMs: declareOption(
     OPTION_PARSERS.latencyMs,
-    "The mean delay of a message; a plain number is milliseconds (default: 0)",
+    "The mean delay of a message; a plain number is milliseconds (default: 0, or 40 for total order)",
   ),
   latencyDistribution: declareOption(
     OPTION_PARSERS.latencyDistribution,
