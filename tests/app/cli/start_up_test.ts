@@ -173,14 +173,13 @@ testWith("the Linux executable", IS_LINUX && !IS_FROM_SOURCE)(
   async () => {
     using folder = new TemporaryFolder();
     const env = hardEnvironment(`${folder}`);
-    Deno.mkdirSync(`${folder}/ada`);
+    Deno.writeTextFileSync(`${folder}/got`, "");
     Deno.writeTextFileSync(`${folder}/class`, `ada cp /proc/self/environ ${folder}/got\n`);
     const words = [...mpcommWords(), "test", "echo", "--no-sandbox", "--grade", "class"];
     const { stderr } = await run(words, { env, clearEnv: true, cwd: `${folder}` });
-    assert.ok(Array.from(Deno.readDirSync(`${folder}`)).some(({ name }) => name === "got"), stderr);
-    const { MPCOMM_DATA, MPCOMM_NODE, ...got } = parseEnvironment(
-      Deno.readTextFileSync(`${folder}/got`),
-    );
+    const text = Deno.readTextFileSync(`${folder}/got`);
+    assert.notEqual(text, "", stderr);
+    const { MPCOMM_DATA, MPCOMM_NODE, ...got } = parseEnvironment(text);
     assert.ok(MPCOMM_DATA && MPCOMM_NODE);
     assert.deepEqual(got, env);
   },
