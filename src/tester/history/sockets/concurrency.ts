@@ -12,6 +12,8 @@ import type { Send } from "../../protocol/sockets/network_record.ts";
 
 /** A burst ends after this many link delays without a packet. */
 const PAUSE_DELAYS = 4;
+/** Senders that take turns this often within a burst wait for each other, and not for a timer. */
+const MIN_SENDER_CHANGES = 3;
 
 /**
  * Whether some burst had competing senders and, as far as that is known, several entries.
@@ -35,24 +37,24 @@ export function hasConcurrentMessages(
     // A host may deliver its own message just before it sends it.
     const isInBurst = (at: Millis): boolean =>
       at + delayMs >= burst[0]!.at && at + delayMs < (bursts[i + 1]?.[0]?.at ?? Infinity);
-    return hasCompetingSenders(burst, delaysMs, entryTimes.length) &&
+    return hasCompetingSenders(burst, delaysMs) &&
       entryTimes.some((times) => times === null || times.filter(isInBurst).length > 1);
   });
 }
 
 /**
  * Whether a host sent before it could have heard from the previous sender. With a token, none ever
- * does, so a whole round of senders counts too.
+ * does, so a quick succession of senders counts too.
  */
 function hasCompetingSenders(
   burst: readonly Send[],
   delaysMs: readonly (readonly Millis[])[],
-  hostCount: number,
 ): boolean {
   let senderChanges = 0;
   return burst.slice(1).some(({ from, at }, i) => {
     const previous = burst[i]!;
     if (from === previous.from) return false;
-    return at - previous.at < delaysMs[previous.from]![from]! || ++senderChanges >= hostCount;
+    return at - previous.at < delaysMs[previous.from]![from]! ||
+      ++senderChanges >= MIN_SENDER_CHANGES;
   });
 }
