@@ -24,7 +24,6 @@ export interface GradingQueue {
 export async function openGradingQueue(
   submissions: readonly Submission[],
   options: TestOptions,
-  _terminal?: unknown,
 ): Promise<GradingQueue> {
   const socketTests = submissions.filter(({ test }) => test.workload === "sockets");
   if (socketTests.length > 0) {
