@@ -71,7 +71,7 @@ export class Reaper implements AsyncDisposable {
   /** Keyed by the process group of each live node. */
   readonly #trees = new Map<number, ProcessTree>();
   /** The processes that belong to no tree, and so never will. */
-  readonly #strangers = new Map<number, ProcessRow>();
+  readonly #unrelated = new Map<number, ProcessRow>();
   readonly #onUpdate: () => void;
   readonly #id = crypto.randomUUID();
   #nextTag = 0;
@@ -123,7 +123,7 @@ export class Reaper implements AsyncDisposable {
 
   /** Updates the process trees, at once or when `ps` has answered. */
   requestUpdate(): void {
-    const table = listOtherProcesses(this.#strangers);
+    const table = listOtherProcesses(this.#unrelated);
     if (table !== null) return this.#updateTrees(table);
     if (!this.#isListing) this.#shell.stdin.write("list\n");
     this.#isListing = true;
@@ -156,7 +156,7 @@ export class Reaper implements AsyncDisposable {
         ancestor = table.get(ancestor.parent)!;
       }
       if (tree === undefined) {
-        this.#strangers.set(row.pid, row);
+        this.#unrelated.set(row.pid, row);
         continue;
       }
       tree.groups.add(row.group);
