@@ -81,6 +81,8 @@ def serve(connection, host):
             command = "disconnect"
         if "acks-first" in traits:
             connection.sendall(b"!")
+        if slot.get("sender") == name:
+            slot["timer"].join()
         with lock:
             if command == "msend":
                 handle_msend(name, argument, now)
@@ -96,8 +98,6 @@ def handle_msend(name, message, now):
     if "throws" in traits:
         threading.Thread(target=multicast, args=[name]).start()
     elif "one-slot" in traits:
-        if slot.get("sender") == name:
-            slot["timer"].join()
         slot.update(sender=name, message=message, timer=threading.Timer(0.05, empty_slot))
         slot["timer"].start()
     else:
@@ -105,8 +105,9 @@ def handle_msend(name, message, now):
 
 
 def empty_slot():
-    if message := slot.pop("message", None):
-        multicast(slot["sender"], message, time.monotonic())
+    with lock:
+        if message := slot.pop("message", None):
+            multicast(slot["sender"], message, time.monotonic())
 
 
 def multicast(sender, message, now):
