@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { EntryPattern } from "../../../../src/base/entry_pattern.ts";
+import type { ClaimedOrder } from "../../../../src/tester/checkers/multicast.ts";
 import { hasPermanentViolation } from "../../../../src/tester/checkers/sockets/host_logs.ts";
 import { expect, outcomesOf, scripted } from "./made_up_run.ts";
 
@@ -364,7 +365,7 @@ Deno.test("total order passes only if messages were concurrent", () => {
 });
 
 Deno.test("only a disorder or a certain duplicate is permanent in unfinished logs", () => {
-  const isPermanent = (logs, order = "total", pattern?) =>
+  const isPermanent = (logs, order: ClaimedOrder = "total", pattern?) =>
     hasPermanentViolation(logs.replaceAll(" ", "\n").split("|"), { source: "output", pattern }, [
       order,
     ]);
