@@ -38,7 +38,9 @@ export function sandboxEnvironment(): Variables {
  *
  * @throws {Error} If this machine can't isolate programs.
  */
-export async function prepareSandboxes(roster: string): Promise<(submission: Submission, files: SubmissionFiles) => SandboxRequest> {
+export async function prepareSandboxes(
+  roster: string,
+): Promise<(submission: Submission, files: SubmissionFiles) => SandboxRequest> {
   await using reaper = new Reaper(() => {});
   await trySandbox(reaper.folder).catch((cause) => {
     throw new Error(

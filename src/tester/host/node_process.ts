@@ -7,7 +7,12 @@ import type { Diagnostic } from "../protocol/replies.ts";
 import type { NodeError } from "../protocol/run_record.ts";
 import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
 import type { Reaper } from "./reaper.ts";
-import { describeExit, EXIT_127_ADVICE, signalOf, SupervisedProcess } from "./supervised_process.ts";
+import {
+  describeExit,
+  EXIT_127_ADVICE,
+  signalOf,
+  SupervisedProcess,
+} from "./supervised_process.ts";
 
 /** The program under test. */
 export interface Program {
@@ -73,7 +78,10 @@ export class NodeProcess {
           new Error(`Can't start ${nodeName(node)}: ${error.message}`, { cause: error }),
         );}
     });
-    child.on("exit", (code, signal) => void this.#onExit(code, signal ?? (wrapped ? signalOf(code) : null)));
+    child.on(
+      "exit",
+      (code, signal) => void this.#onExit(code, signal ?? (wrapped ? signalOf(code) : null)),
+    );
     if (!this.#process.isSpawned) return;
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#handleStdout(text));
     child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));

@@ -75,7 +75,9 @@ export function planSandbox(
     ...system.map(({ path }) => [path, true] as const),
   ]);
   const view = { rules, runFolder };
-  const reachable = [...system, ...toolchains, ...named].filter(({ path }) => isVisible(view, path));
+  const reachable = [...system, ...toolchains, ...named].filter(({ path }) =>
+    isVisible(view, path)
+  );
   const links = new Map([...empty, ...reachable].flatMap(({ links }) => links));
   return { ...view, links, emptyFolders };
 }

@@ -75,9 +75,15 @@ function adviseOn(cause: string, read: ReadSetting): string {
 }
 
 /** Ignores relative folders of the PATH, because the current folder may be a student's. */
-async function findTool(name: string, searchPath = Deno.env.get("PATH") ?? DEFAULT_PATH): Promise<string> {
+async function findTool(
+  name: string,
+  searchPath = Deno.env.get("PATH") ?? DEFAULT_PATH,
+): Promise<string> {
   try {
-    return await findCommand(name, searchPath.split(":").filter(isAbsolute).join(":") || DEFAULT_PATH);
+    return await findCommand(
+      name,
+      searchPath.split(":").filter(isAbsolute).join(":") || DEFAULT_PATH,
+    );
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     throw unsupported(`${name} isn't on the PATH`, "install util-linux");

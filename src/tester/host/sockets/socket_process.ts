@@ -17,7 +17,12 @@ import type { Instance } from "../../protocol/sockets/scenario.ts";
 import type { TextSource } from "../../protocol/sockets/script.ts";
 import type { EntryCount } from "../../protocol/sockets/socket_run.ts";
 import type { Reaper } from "../reaper.ts";
-import { describeExit, EXIT_127_ADVICE, signalOf, SupervisedProcess } from "../supervised_process.ts";
+import {
+  describeExit,
+  EXIT_127_ADVICE,
+  signalOf,
+  SupervisedProcess,
+} from "../supervised_process.ts";
 import {
   type ErrorListener,
   FileLog,

@@ -105,7 +105,11 @@ export class WorkingFolders implements RunPaths {
   }
 
   /** Replaces a file instead of writing to it, because it may be a link, or read-only. */
-  #write({ path, text, appends }: ScenarioFile, folder: string, mayRead: (path: string) => boolean): void {
+  #write(
+    { path, text, appends }: ScenarioFile,
+    folder: string,
+    mayRead: (path: string) => boolean,
+  ): void {
     const target = join(folder, path);
     const source = appends ? tryToRead(() => Deno.realPathSync(join(this.#source, path))) : null;
     const original = source && mayRead(source) ? tryToRead(() => Deno.readFileSync(source)) : null;

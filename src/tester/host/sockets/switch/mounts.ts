@@ -114,7 +114,8 @@ function mountVisibleFiles(sandbox: Sandbox, root: string): void {
   const hidden = [...rules.keys()].filter((path) => !rules.get(path));
   const rebuilt = new Set([...hidden, ...emptyFolders, "/proc", "/dev"].flatMap(ancestry));
   const add = (path: string): void => {
-    const isOwnFile = isVisible(sandbox, path) && !/^\/(?:proc|sys|dev(?!\/shm\/))(?:\/|$)/.test(path);
+    const isOwnFile = isVisible(sandbox, path) &&
+      !/^\/(?:proc|sys|dev(?!\/shm\/))(?:\/|$)/.test(path);
     const info = isOwnFile ? tryToRead(() => Deno.lstatSync(path)) : null;
     if (info?.isSymlink) {
       link(Deno.readLinkSync(path), root + path);
@@ -125,7 +126,9 @@ function mountVisibleFiles(sandbox: Sandbox, root: string): void {
       bind(path, root + path, ACCESS.readOnly);
     }
   };
-  for (const path of rules.keys()) if (path === "/" || !isVisible(sandbox, dirname(path))) add(path);
+  for (const path of rules.keys()) {
+    if (path === "/" || !isVisible(sandbox, dirname(path))) add(path);
+  }
   for (const [path, target] of links) if (!isVisible(sandbox, path)) link(target, root + path);
 }
 
