@@ -35,8 +35,10 @@ function findEarlyCrash(run: LoggedRun): SetUpProblem | null {
   const isOver = ({ state, endsRun, exceptions }: ProgramRecord): boolean =>
     state === "failed" && nodeError?.kind === "end" || state === "exited" && endsRun ||
     exceptions.length > 0;
-  const program = programs.filter((each) => !each.isHelper && isOver(each))
-    .find((each) => !hasBegunToWork(run, each) || wasRejected(run, each));
+  const suspects = programs.filter((each) => !each.isHelper && isOver(each))
+    .filter((each) => !hasBegunToWork(run, each) || wasRejected(run, each));
+  // Its copies may have thrown the same exception, but not yet have exited.
+  const program = suspects.find(({ state }) => state === "failed") ?? suspects[0];
   if (program === undefined) return null;
   const { label, host, state } = program;
   const end = state === "failed" && nodeError?.kind === "end"

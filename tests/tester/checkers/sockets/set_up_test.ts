@@ -17,6 +17,11 @@ Deno.test("a crash is wrong only if the program has sent or received data", () =
   expect("| |", { ...crashOf(0, "excess"), traffic: "" }, /^wrong protocol/);
 });
 
+Deno.test("an early crash names the copy that has exited, though others have thrown too", () => {
+  const each = [{ exceptions: ["Exception in thread"] }];
+  expect("| |", { ...crashOf(1), each, traffic: "" }, /^inconclusive protocol: n1 exited/);
+});
+
 Deno.test("a crash at a typed line is wrong if another copy has got further", () => {
   const scene = { ...scripted(["x", { has: ["a"] }]), ...crashOf(0) };
   expect("| |", { ...scene, traffic: "1>2" }, /^wrong protocol/);
