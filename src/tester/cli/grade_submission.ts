@@ -11,10 +11,9 @@ import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
 import { spawnSelf } from "../../os/self_command.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { encodeRequest, type SandboxRequest } from "../host/sandbox_plan.ts";
-import { prepareSandboxes, sandboxEnvironment } from "./grading_sandbox.ts";
+import { sandboxEnvironment } from "./grading_sandbox.ts";
 import type { Submission } from "./roster.ts";
-import type { SubmissionFiles } from "./submission_files.ts";
-import { testArgs, type TestOptions } from "./test_options.ts";
+import { testArgs } from "./test_options.ts";
 import type { NamedCheck } from "./test_output.ts";
 import { STUDENT_VARIABLE } from "./test_report.ts";
 
@@ -48,45 +47,27 @@ export interface Grade {
   readonly unchecked?: readonly string[] | undefined;
 }
 
-export type Grader = (
-  submission: Submission,
-  files: SubmissionFiles,
-  reportPath: string | null,
-  outPath: string | null,
-  stop: AbortSignal,
-  onSpawn?: (pid: number) => void,
-) => Promise<Grade>;
+/** The fields of a grade whose test had no run. */
+export const WITHOUT_RUN: Omit<Grade, "verdict" | "sentence"> = {
+  property: null,
+  advice: null,
+  stderr: [],
+  runs: 0,
+  seed: null,
+  command: null,
+  report: null,
+  out: null,
+  warnings: [],
+};
 
-/** Call it before any earlier result is replaced. */
-export async function openGrader({ grade, noSandbox }: TestOptions): Promise<Grader> {
-  const requestFor = noSandbox ? null : await prepareSandboxes(grade!);
-  return (submission, files, ...rest) =>
-    gradeSubmission(submission, requestFor?.(submission, files) ?? null, ...rest);
-}
-
-async function gradeSubmission(
+export async function gradeSubmission(
   { name, test, folder }: Submission,
   sandbox: SandboxRequest | null,
   reportPath: string | null,
   outPath: string | null,
   stop: AbortSignal,
-  onSpawn?: (pid: number) => void,
+  onSpawn: (pid: number) => void,
 ): Promise<Grade> {
-  const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
-    {
-      verdict,
-      property: null,
-      sentence,
-      advice: null,
-      stderr: [],
-      runs: 0,
-      seed: null,
-      command: null,
-      report: null,
-      out: null,
-      warnings: [],
-    }
-  );
   // The test runs in another folder, so a topology file needs an absolute path.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
   const args = testArgs(
@@ -114,7 +95,7 @@ async function gradeSubmission(
     stdout: "piped",
     stderr: "piped",
   });
-  onSpawn?.(child.pid);
+  onSpawn(child.pid);
   const { code, stdout, stderr } = await child.output();
   await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();
@@ -128,10 +109,8 @@ async function gradeSubmission(
       "",
     );
     // The program was handed in, so a command that isn't found is the machine's interpreter.
-    return gradeWithoutRun(
-      reason.startsWith("Can't run") ? "wrong" : "inconclusive",
-      reason || `its test exited with code ${code}`,
-    );
+    const verdict = reason.startsWith("Can't run") ? "wrong" : "inconclusive";
+    return { ...WITHOUT_RUN, verdict, sentence: reason || `its test exited with code ${code}` };
   }
   const event = JSON.parse(verdictLine);
   const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } =

@@ -25,11 +25,12 @@ import {
 } from "../report/class_results.ts";
 import { Gradebook } from "../report/gradebook.ts";
 import type { ClassFiles } from "./class_files.ts";
-import { type Grade, openGrader } from "./grade_submission.ts";
-import { openGradingQueue } from "./grading_queue.ts";
+import { type Grade, gradeSubmission, WITHOUT_RUN } from "./grade_submission.ts";
+import { prepareSandboxes } from "./grading_sandbox.ts";
 import type { OutFolder } from "./out_folder.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
+import { runUnderLoad } from "./run_under_load.ts";
 import { findSubmissionFiles } from "./submission_files.ts";
 import { formatFlags, optionName, type TestFlags, type TestOptions } from "./test_options.ts";
 import { describeViolation, printWarning, styleVerdict, withFullStop } from "./test_output.ts";
@@ -69,23 +70,7 @@ const DEFINING_FIELDS: readonly (keyof TestFlags)[] = [
 
 interface Outcome extends Omit<Grade, "verdict"> {
   readonly verdict: Grade["verdict"] | "not handed in";
-  readonly repeats: number;
 }
-
-const NOT_HANDED_IN: Outcome = {
-  verdict: "not handed in",
-  property: null,
-  sentence: null,
-  advice: null,
-  stderr: [],
-  runs: 0,
-  repeats: 0,
-  seed: null,
-  command: null,
-  report: null,
-  out: null,
-  warnings: [],
-};
 
 /** Grades the submissions in a roster and returns the exit code. */
 export async function runGrade(
@@ -93,7 +78,7 @@ export async function runGrade(
   options: TestOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { seed = newSeed(), maxTimeMs = DEFAULT_MAX_TIME_MS } = options;
+  const { seed = newSeed(), maxTimeMs = DEFAULT_MAX_TIME_MS, jobs: maxJobs = Infinity } = options;
   const warn = (text: string) => terminal.warn(text);
   const commonFlags = { ...options, seed, maxTimeMs };
   const submissions = await loadRoster(file, options.workload, commonFlags, warn)
@@ -104,9 +89,12 @@ export async function runGrade(
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
   }
-  const gradeSubmission = await openGrader(options);
+  const sandboxFor = options.noSandbox ? null : await prepareSandboxes(file);
   const present = submissions.filter((each) => files.get(each)!.absence === null);
-  const queue = await openGradingQueue(present, options);
+  const socketTests = present.filter(({ test }) => test.workload === "sockets");
+  if (socketTests.length > 0) {
+    await (await import("./sockets/socket_driver.ts")).prepareGrading(socketTests, options);
+  }
   // Every test needs a temporary folder. Without one, fail before anybody is graded.
   await Deno.remove(makeTemporaryFolder());
   using classFiles = await openClassFiles(file, submissions, options, terminal);
@@ -128,9 +116,10 @@ export async function runGrade(
     (await openOutFolder(outPath, terminal))[Symbol.dispose]();
   }
   using signals = catchSignals({ terminal });
-  terminal.print(
-    `Grading ${plural(present.length, "test")}, ${queue.pace}, all from seed ${seed}.`,
-  );
+  const pace = `${
+    maxJobs < Infinity ? `up to ${maxJobs}` : "as many"
+  } at a time as the load allows`;
+  terminal.print(`Grading ${plural(present.length, "test")}, ${pace}, all from seed ${seed}.`);
   const grades = new Map<Submission, Outcome>();
   const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
@@ -146,28 +135,25 @@ export async function runGrade(
     if (reportPath !== null && !oldReports.has(submission)) {
       oldReports.set(submission, await Deno.readFile(reportPath).catch(() => null));
     }
-    return await gradeSubmission(
-      submission,
-      files.get(submission)!,
-      reportPath,
-      outPath,
-      stop,
-      onSpawn,
-    );
+    const sandbox = sandboxFor?.(submission, files.get(submission)!) ?? null;
+    return await gradeSubmission(submission, sandbox, reportPath, outPath, stop, onSpawn);
   };
-  const onGraded = (submission: Submission, grade: Outcome): void => {
+  const onGraded = (submission: Submission, grade: Outcome, repeats: number): void => {
     const { name, folder, test: { workload } } = submission;
     const { column } = places.get(submission)!;
     grades.set(submission, grade);
     oldReports.delete(submission);
     for (const text of grade.warnings) terminal.warn(escapeControls(`${name}, ${column}: ${text}`));
-    terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
+    terminal.event({ event: "grade", name, workload, test: column, folder, ...grade, repeats });
     showProgress();
   };
-  for (const [submission, { absence }] of files) {
-    if (absence !== null) onGraded(submission, { ...NOT_HANDED_IN, sentence: absence });
+  for (const [submission, { absence: sentence }] of files) {
+    if (sentence === null) continue;
+    onGraded(submission, { ...WITHOUT_RUN, verdict: "not handed in", sentence }, 0);
   }
-  await queue.run(runTest, onGraded, signals.stop);
+  // Socket programs rely on sleeps while they start, so they start one after the other.
+  const minJobs = socketTests.length > 0 ? 1 : navigator.hardwareConcurrency;
+  await runUnderLoad(present, { minJobs, maxJobs }, runTest, onGraded, signals.stop);
   for (const [submission, page] of oldReports) {
     if (page !== null) await Deno.writeFile(reportPaths.get(submission)!, page);
   }
@@ -202,18 +188,13 @@ export async function runGrade(
       folder.clear();
     }
   }
-  const missingReports = [...reportPaths].filter(([submission]) =>
-    isReportMissing(grades.get(submission))
-  );
-  for (const [, reportPath] of missingReports) {
-    terminal.error(`--report: Cannot write ${reportPath}`);
-  }
-  const failedOutPaths = [...outPaths].filter(([submission]) =>
-    isOutMissing(grades.get(submission))
-  );
-  for (const [, outPath] of failedOutPaths) terminal.error(`--out: Cannot write to ${outPath}`);
+  const failures = [...grades].filter(([, { runs }]) => runs > 0).flatMap(([each, grade]) => [
+    ...options.report && !grade.report ? [`--report: Cannot write ${reportPaths.get(each)}`] : [],
+    ...options.out && !grade.out ? [`--out: Cannot write to ${outPaths.get(each)}`] : [],
+  ]);
+  for (const text of failures) terminal.error(text);
   await classFiles?.write();
-  if (missingReports.length > 0 || failedOutPaths.length > 0) return signals.exitCode(EXIT_FAILURE);
+  if (failures.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
   if (options.out !== undefined) terminal.print(`Histories and logs: ${options.out}`);
   if (classFiles === null) {
@@ -292,15 +273,6 @@ function gradingCommandLine(file: string, options: TestOptions): string {
     ...formatFlags(options),
     ...options.noSandbox ? ["--no-sandbox"] : [],
   ]);
-}
-
-/** Returns whether a test finished at least one run but wrote no report, which it always should. */
-function isReportMissing(grade: Outcome | undefined): boolean {
-  return grade !== undefined && grade.runs > 0 && grade.report === null;
-}
-
-function isOutMissing(grade: Outcome | undefined): boolean {
-  return grade !== undefined && grade.runs > 0 && grade.out === null;
 }
 
 async function openOutFolder(path: string, terminal: Terminal): Promise<OutFolder> {
