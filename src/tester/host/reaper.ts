@@ -18,6 +18,7 @@ import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { makeTemporaryFolder } from "../../os/files.ts";
 import { DEFAULT_PATH } from "../../os/find_command.ts";
+import { tryToRead } from "../../os/open_files.ts";
 import {
   listOtherProcesses,
   parseProcesses,
@@ -96,6 +97,14 @@ export class Reaper implements AsyncDisposable {
       this.#isListing = false;
       this.#updateTrees(parseProcesses(list!));
     });
+  }
+
+  /** A sandbox has an empty build cache, so `go run` first compiles Go's standard library. */
+  get isCompilingGo(): boolean {
+    return this.#trees.values().flatMap(({ pids }) => pids)
+      .some((pid) =>
+        tryToRead(() => Deno.readLinkSync(`/proc/${pid}/exe`))?.includes("/pkg/tool/")
+      );
   }
 
   /** Returns a new tag. No tag is a prefix of another. */

@@ -11,13 +11,14 @@ export const INSPECTION_INTERVAL_MS = 250;
  * against the program.
  */
 export class RunClock {
+  isPaused = false;
   #origin = performance.now();
   #lastReading: Millis = 0;
 
   /** Returns the current time. Must be called at least once per inspection. */
   now(): Millis {
     const gapMs = performance.now() - this.#origin - this.#lastReading;
-    const countedMs = Math.min(gapMs, 2 * INSPECTION_INTERVAL_MS);
+    const countedMs = this.isPaused ? 0 : Math.min(gapMs, 2 * INSPECTION_INTERVAL_MS);
     this.#origin += gapMs - countedMs;
     return this.#lastReading += countedMs;
   }

@@ -185,6 +185,7 @@ class TestRunHost {
   }
 
   #inspect(): void {
+    this.#clock.isPaused = this.#sandbox !== null && this.#reaper.isCompilingGo;
     this.#step(); // Advance the record's time, even if nothing happens.
     if (this.#testRun.isOver) return;
     for (const process of this.#nodes) process.inspect(this.#now());

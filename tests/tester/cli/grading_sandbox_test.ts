@@ -62,8 +62,9 @@ function sandboxTest(name, body) {
 async function grade(root, args, options = {}) {
   const { env, ...rest } = { env: {}, ...options };
   const cache = Deno.env.get("XDG_CACHE_HOME") ?? `${Deno.env.get("HOME")}/.cache`;
+  const timeout = args.includes("--timeout") ? [] : ["--timeout", "60s"];
   const ending = await runToEnd(
-    ["test", ...args.split(" "), "--timeout", "60s", "--grade", "class.txt", "--json"],
+    ["test", ...args.split(" "), ...timeout, "--grade", "class.txt", "--json"],
     { cwd: `${root}/class`, env: { HOME: `${root}/home`, XDG_CACHE_HOME: cache, ...env }, ...rest },
   );
   const grades = ending.events.filter(({ event }) => event === "grade");
@@ -185,6 +186,20 @@ open(os.environ["MPCOMM_DATA"] + "/state", "w"), open("started", "w")`;
   assert.equal(of("ada").verdict, "right", stderr);
   assert.match(of("cem").sentence, /MiB of memory/);
 });
+
+for (const [kind, { args, line, ending, own }] of Object.entries(KINDS)) {
+  sandboxTest(`the time in which Go compiles a ${kind} program doesn't count`, async (root) => {
+    write(root, {
+      "class/ada/node.py": `${PRELUDE}run("${own}/pkg/tool/compile 7")\n${ending}`,
+      "class/ada/pkg/tool/compile": "#!",
+      "class/roles.json": JSON.stringify(SCENARIO),
+      "class/class.txt": line,
+    });
+    Deno.copyFileSync("/bin/sleep", `${root}/class/ada/pkg/tool/compile`);
+    const { of, stderr } = await grade(root, `${args} --timeout 3s`);
+    assert.equal(of("ada")?.verdict, "right", `${stderr}${of("ada")?.sentence}`);
+  });
+}
 
 sandboxTest("a virtual environment in the class folder works", async (root) => {
   const args = ["-m", "venv", "--without-pip", `${root}/class/venv`];

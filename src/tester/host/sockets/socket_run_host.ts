@@ -177,6 +177,8 @@ class SocketRunHost {
 
   inspect(): void {
     if (this.#isClosing) return;
+    const { network, reaper } = this.#resources;
+    this.#clock.isPaused = network.isSandbox && reaper.isCompilingGo;
     this.#step(() => {
       for (const process of this.#processes) process.inspect();
       this.#countPackets();

@@ -73,8 +73,8 @@ export class VirtualNetwork implements AsyncDisposable {
   readonly failed: Promise<Error>;
   /** The packets that had a watched word. */
   readonly sightings: Sighting[] = [];
+  readonly isSandbox: boolean;
   readonly #tools: NetworkTools;
-  readonly #isSandbox: boolean;
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #ready = Promise.withResolvers<void>();
@@ -103,7 +103,7 @@ export class VirtualNetwork implements AsyncDisposable {
 
   private constructor(tools: NetworkTools, child: Deno.ChildProcess, isSandbox: boolean) {
     this.#tools = tools;
-    this.#isSandbox = isSandbox;
+    this.isSandbox = isSandbox;
     this.#child = child;
     this.#input = this.#child.stdin.getWriter();
     this.#record = this.#supervise();
@@ -117,7 +117,7 @@ export class VirtualNetwork implements AsyncDisposable {
 
   /** What to put before one of the hosts' absolute paths, in order to reach it from outside. */
   get root(): string {
-    return this.#isSandbox ? `/proc/${this.switchPid}/root` : "";
+    return this.isSandbox ? `/proc/${this.switchPid}/root` : "";
   }
 
   /**
@@ -138,7 +138,7 @@ export class VirtualNetwork implements AsyncDisposable {
       "--no-fork",
       `--net=/proc/${pid}/fd/${net}`,
       `--uts=/proc/${pid}/fd/${uts}`,
-      ...this.#isSandbox && Deno.uid() === 0 ? DROP_ROOT : [],
+      ...this.isSandbox && Deno.uid() === 0 ? DROP_ROOT : [],
     ];
     return [...enter, "/bin/sh", "-c", PARENT_SCRIPT, "sh", resolve(cwd), ...command];
   }
