@@ -123,7 +123,7 @@ export class ClassFiles implements Disposable {
   }
 }
 
-async function readGradebook(folder: string, names: readonly string[]): Promise<Gradebook> {
+export async function readGradebook(folder: string, names: readonly string[]): Promise<Gradebook> {
   const sheet = await readSheet(join(folder, CSV_FILE), names);
   const path = join(folder, GRADEBOOK_FILE);
   if (!existsSync(path)) return Gradebook.fromRows(sheet.listRows());

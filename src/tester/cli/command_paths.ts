@@ -1,16 +1,18 @@
 /** Finds the files and folders that a command in a roster names. */
 
 import { existsSync } from "node:fs";
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname, relative, resolve } from "node:path";
 
 export interface CommandPaths {
   /** The absolute paths that exist. An executable of a toolchain stands for the toolchain. */
   readonly paths: readonly string[];
   /** The file or folder of the program, which may be missing. Null if the command doesn't show it. */
   readonly program: string | null;
+  /** An operand with the student's name, as in `./run ada`, if the program may be a launcher. */
+  readonly launched: string | null;
 }
 
-const SOURCE_FILE = /\.(?:py|[cm]?[jt]s|jar|java|go|rb|sh|c|cc|cpp|rs|pl|php|lua|exs|clj)$/;
+export const SOURCE_FILE = /\.(?:py|[cm]?[jt]s|jar|java|go|rb|sh|c|cc|cpp|rs|pl|php|lua|exs|clj)$/;
 
 const KERNEL_PATH = /^\/(?:dev(?!\/shm\/)|proc|sys)\b/;
 
@@ -34,6 +36,9 @@ export function findCommandPaths(
 ): CommandPaths {
   const paths: string[] = [];
   let program: string | null = null;
+  let launched: string | null = null;
+  const isStudents = (path: string): boolean =>
+    relative(folder, path).split(/[/\\]/).some((name) => isNamedAfter(name, student));
   // An earlier command may have built a file, and the words after a module are its arguments.
   let isSettled = false;
   const commands = splitShellScript(command);
@@ -55,6 +60,8 @@ export function findCommandPaths(
         found ??= named.find((path) => isNamedAfter(basename(path), student)) ?? existing[0] ??
           named[0];
       } else if (isOperand && !isInterpreter(words.slice(index), folder)) {
+        const mayLaunch = found && !isSettled && !previous.startsWith("-") && !isStudents(found);
+        if (mayLaunch) launched ??= named.find(isStudents) ?? null;
         found ??= existing[0] ?? (looksLikeProgram ? named[0] : undefined);
         isSettled ||= isModule && found === undefined;
       }
@@ -63,7 +70,7 @@ export function findCommandPaths(
     if (!isSettled) program = found ?? program;
     isSettled ||= !/^(?:cd|\.|source|export|set)$/.test(words[0] ?? "");
   }
-  return { paths, program };
+  return { paths, program, launched };
 }
 
 /** Whether a word only runs the program, as `venv/bin/python` does, even if it isn't installed. */

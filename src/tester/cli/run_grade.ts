@@ -24,7 +24,7 @@ import {
   type TestResult,
 } from "../report/class_results.ts";
 import { Gradebook } from "../report/gradebook.ts";
-import type { ClassFiles } from "./class_files.ts";
+import { ClassFiles, readGradebook } from "./class_files.ts";
 import { type Grade, gradeSubmission, WITHOUT_RUN } from "./grade_submission.ts";
 import { prepareSandboxes } from "./grading_sandbox.ts";
 import type { OutFolder } from "./out_folder.ts";
@@ -83,7 +83,13 @@ export async function runGrade(
   const commonFlags = { ...options, seed, maxTimeMs };
   const submissions = await loadRoster(file, options.workload, commonFlags, warn)
     .catch((error) => Promise.reject(inputError(error)));
-  const files = findSubmissionFiles(file, submissions, options);
+  const resultsFolder = options.report ?? options.out ?? null;
+  const folderOption = options.report === undefined ? "--out" : "--report";
+  // An unreadable gradebook is refused when the folder is opened.
+  const graded = resultsFolder === null
+    ? null
+    : await readGradebook(resultsFolder, []).catch(() => null);
+  const files = findSubmissionFiles(file, submissions, options, graded?.results.students ?? []);
   warnAboutUnusedFlags(commonFlags, submissions, terminal);
   for (const topology of new Set(submissions.map(({ test }) => test.topology))) {
     if (topology !== undefined) await checkTopologyRereadable(topology);
@@ -97,7 +103,10 @@ export async function runGrade(
   }
   // Every test needs a temporary folder. Without one, fail before anybody is graded.
   await Deno.remove(makeTemporaryFolder());
-  using classFiles = await openClassFiles(file, submissions, options, terminal);
+  const names = submissions.map(({ name }) => name);
+  using classFiles = resultsFolder === null
+    ? null
+    : await ClassFiles.open(resultsFolder, folderOption, file, names, terminal);
   const gradebook = classFiles?.gradebook ?? new Gradebook();
   const definition = describeDefinition(options);
   const places = new Map(
@@ -153,7 +162,13 @@ export async function runGrade(
   }
   // Socket programs rely on sleeps while they start, so they start one after the other.
   const minJobs = socketTests.length > 0 ? 1 : navigator.hardwareConcurrency;
-  await runUnderLoad(present, { minJobs, maxJobs }, runTest, onGraded, signals.stop);
+  await runUnderLoad<Submission, Grade>(
+    present,
+    { minJobs, maxJobs },
+    runTest,
+    onGraded,
+    signals.stop,
+  );
   for (const [submission, page] of oldReports) {
     if (page !== null) await Deno.writeFile(reportPaths.get(submission)!, page);
   }
@@ -163,6 +178,7 @@ export async function runGrade(
     table.set(submission.name, column, {
       ...toResult(submission, grades.get(submission)),
       command,
+      ownPath: files.get(submission)!.ownPath,
     });
   }
   terminal.result(formatResults(table.results, terminal));
@@ -206,26 +222,6 @@ export async function runGrade(
   if (verdicts.includes("wrong")) return signals.exitCode(EXIT_CODES.wrong);
   const isAllRight = verdicts.every((verdict) => verdict === "right");
   return signals.exitCode(EXIT_CODES[isAllRight ? "right" : "inconclusive"]);
-}
-
-/** Returns the index page and the CSV file, or null if they have no folder. */
-async function openClassFiles(
-  roster: string,
-  submissions: readonly Submission[],
-  { report, out }: TestOptions,
-  terminal: Terminal,
-): Promise<ClassFiles | null> {
-  const folder = report ?? out;
-  if (folder === undefined) return null;
-  const { ClassFiles } = await import("./class_files.ts");
-  const option = report === undefined ? "--out" : "--report";
-  return await ClassFiles.open(
-    folder,
-    option,
-    roster,
-    submissions.map(({ name }) => name),
-    terminal,
-  );
 }
 
 /** Formats the defining options. The scenario's path doesn't depend on the working folder. */

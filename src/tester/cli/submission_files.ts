@@ -11,8 +11,15 @@ import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { describeFileError, resolvePath } from "../../os/files.ts";
-import { ancestry } from "../host/sandbox.ts";
-import { type CommandPaths, findCommandPaths, isFolder, isNamedAfter } from "./command_paths.ts";
+import { ancestry, isBelow } from "../host/sandbox.ts";
+import type { StudentResults } from "../report/class_results.ts";
+import {
+  type CommandPaths,
+  findCommandPaths,
+  isFolder,
+  isNamedAfter,
+  SOURCE_FILE,
+} from "./command_paths.ts";
 import type { Submission } from "./roster.ts";
 import { parseScenario } from "./sockets/scenario_file.ts";
 import { hasScenario, type TestOptions, type TestSpec } from "./test_options.ts";
@@ -24,6 +31,8 @@ export interface SubmissionFiles {
   readonly hidden: readonly string[];
   /** If nothing was handed in, a sentence that says what is missing. */
   readonly absence: string | null;
+  /** The path that is this student's alone, if there is one. Later gradings hide it from others. */
+  readonly ownPath: string | null;
 }
 
 /** What a line of the roster names. */
@@ -43,21 +52,38 @@ interface Claim extends Line {
 /** Entries that may hold other students' work or grades, such as `.git` and archives. */
 const COLLECTION = /^\.|^__pycache__$|grades.*\.csv$|\.(?:html|xlsx?|ods|zip|tar|t?gz|xz|bz2|7z)$/i;
 
-/** @throws {UsageError} If nobody has handed anything in, or a submission is unreadable. */
+/** Toolchains look for these in the folders above a program, so the class may share them. */
+const PROJECT_FILES = ["go.mod", "go.sum", "package.json", "node_modules", ".python-version"];
+
+/**
+ * @param graded The students of earlier gradings. The roster may list only a late one.
+ * @throws {UsageError} If nobody has handed anything in, or a submission is unreadable.
+ */
 export function findSubmissionFiles(
   roster: string,
   submissions: readonly Submission[],
   { report, out, scenario }: TestOptions,
+  graded: readonly StudentResults[],
 ): Map<Submission, SubmissionFiles> {
   const classFolder = resolvePath(resolve(dirname(roster)));
   const teachers = [roster, report, out].flatMap((path) => path ? resolvePath(resolve(path)) : []);
-  const claims = findClaims(submissions.map((each) => readLine(each, scenario)), classFolder);
+  const claims = findClaims(
+    followLaunchers(submissions.map((each) => readLine(each, scenario))),
+    classFolder,
+  );
+  const listed = new Set(claims.map(({ name }) => name));
+  const unlisted = graded.filter(({ name }) => !listed.has(name)).map(({ name, results }) => {
+    const own = [...results.values()].flatMap(({ ownPath }) => ownPath ?? []);
+    return { name, own, anchor: own[0] ?? "" };
+  });
   const files = new Map(submissions.map((submission, index) => {
-    const view = findView(claims[index]!, claims, classFolder, teachers);
+    const claim = claims[index]!;
+    const view = findView(claim, [...claims, ...unlisted], classFolder, teachers);
     const absence = submission.test.command.length > 0 || hasScenario(submission.test)
-      ? describeAbsence(claims[index]!, view.visible, classFolder)
+      ? describeAbsence(claim, view.visible, classFolder)
       : "there is no command";
-    return [submission, { ...view, absence }];
+    const ownPath = claim.own.includes(claim.anchor) ? claim.anchor : null;
+    return [submission, { ...view, absence, ownPath }];
   }));
   if (files.values().some(({ absence }) => absence === null)) return files;
   const first = submissions[0]!;
@@ -72,12 +98,13 @@ function readLine({ name, test, folder: typedFolder }: Submission, classScenario
   if (!hasScenario(test)) return { name, folder, ...findCommandPaths(test.command, folder, name) };
   // A scenario in a student's folder may be the student's work, so it makes nothing visible.
   const isTeachers = test.scenario !== undefined &&
-    (test.scenario === resolve(classScenario) || !ancestry(test.scenario).includes(typedFolder));
+    (test.scenario === resolve(classScenario) || !isBelow(test.scenario, [typedFolder]));
   const commands = isTeachers ? readScenarioCommands(test) : test.roles.map((role) => role.command);
   const paths = commands.flatMap((command) => findCommandPaths(command, folder, name).paths);
   const hasSubfolder = paths.some((path) => isNamedAfter(relative(folder, dirname(path)), name));
   // A role's file may be built first, or have another name in this student's solution.
-  return { name, folder, program: null, paths: hasSubfolder ? paths : [folder, ...paths] };
+  if (!hasSubfolder) paths.unshift(folder);
+  return { name, folder, program: null, launched: null, paths };
 }
 
 function readScenarioCommands({ scenario = "", roles }: TestSpec): string[][] {
@@ -91,6 +118,18 @@ function readScenarioCommands({ scenario = "", roles }: TestSpec): string[][] {
   }
 }
 
+/** A missing `zoe` in `./run zoe` may be a mere argument, unless `./run` gets others' files there. */
+function followLaunchers(lines: readonly Line[]): Line[] {
+  const isProgram = (path: string | null) => path && (existsSync(path) || SOURCE_FILE.test(path));
+  const launchers = lines.filter(({ launched }) => isProgram(launched)).map(({ program }) =>
+    program
+  );
+  return lines.map((line) => {
+    const isLaunched = launchers.includes(line.program) && existsSync(line.program ?? "");
+    return isLaunched ? { ...line, program: line.launched ?? line.program } : line;
+  });
+}
+
 function findClaims(lines: readonly Line[], classFolder: string): Claim[] {
   const users = new Map<string | null, Set<string>>();
   for (const { name, folder, program, paths } of lines) {
@@ -100,7 +139,7 @@ function findClaims(lines: readonly Line[], classFolder: string): Claim[] {
   const isOwn = (path: string) => path !== classFolder && users.get(path)!.size <= half;
   return lines.map((line) => {
     const { folder, program, paths } = line;
-    const inside = paths.filter((path) => ancestry(path).includes(folder));
+    const inside = paths.filter((path) => isBelow(path, [folder]));
     const candidates = program === null ? inside : [program, ...inside];
     const fallback = folder === classFolder ? candidates[0] ?? folder : folder;
     const anchor = [folder, ...candidates].find(isOwn) ?? fallback;
@@ -111,10 +150,10 @@ function findClaims(lines: readonly Line[], classFolder: string): Claim[] {
 /** @param teachers The roster and the folders of the results. */
 function findView(
   { name, folder, paths, own, anchor }: Claim,
-  claims: readonly Claim[],
+  claims: readonly Pick<Claim, "name" | "own" | "anchor">[],
   classFolder: string,
   teachers: readonly string[],
-): Omit<SubmissionFiles, "absence"> {
+): Pick<SubmissionFiles, "visible" | "hidden"> {
   // Students who run the same program are a team.
   const anchors = new Set(claims.flatMap((each) => each.name === name ? each.anchor : []));
   const team = new Set(claims.flatMap((each) => anchors.has(each.anchor) ? each.name : []));
@@ -136,7 +175,7 @@ function findView(
     ancestry(path).filter((each) => isFolder(each) && !isShared(each)).reverse();
   const hasClassmates = (path: string) =>
     taken.has(path) && (path === classFolder || !general.has(path));
-  const inside = paths.filter((path) => anchor !== folder || ancestry(path).includes(folder));
+  const inside = paths.filter((path) => anchor !== folder || isBelow(path, [folder]));
   const besideClassmates = foldersTo(anchor).find((path) => hasClassmates(dirname(path)));
   const home =
     [anchor, ...inside].flatMap(foldersTo).find((path) => isNamedAfter(basename(path), name)) ??
@@ -150,7 +189,12 @@ function findView(
     // Beside a student's folder, the other folders may be those of students who aren't listed.
     !(isFolder(path) && (general.has(dirname(path)) || dirname(path) === dirname(home)));
   const named = paths.filter((path) => path === classFolder || !general.has(path));
-  const shown = new Set<string>();
+  const projectFiles = ancestry(home).filter((path) =>
+    isBelow(path, [classFolder]) && isShared(path)
+  )
+    .flatMap((path) => PROJECT_FILES.map((name) => join(path, name)))
+    .filter((path) => existsSync(path) && !isLink(path));
+  const shown = new Set(projectFiles);
   // Outer paths come first: a link in a visible folder is a student's work, and isn't followed.
   for (const path of [home, ...named].filter(existsSync).sort((a, b) => a.length - b.length)) {
     if (ancestry(path).some((each) => shown.has(each))) continue;
@@ -191,7 +235,7 @@ function describeAbsence(
     }
   }
   if (program === null || isFolder(program)) return null;
-  return ancestry(resolvePath(program)).some((path) => visible.includes(path))
+  return isBelow(resolvePath(program), visible)
     ? null
     : `${relative(classFolder, program)} is only a link to a file outside the submission`;
 }

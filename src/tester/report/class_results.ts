@@ -26,6 +26,8 @@ export interface TestResult {
   readonly isAdapted?: boolean;
   /** The command line of the grading that it is from. */
   readonly command?: string;
+  /** The absolute path of the submission, unless the class shares it. */
+  readonly ownPath?: string | null;
 }
 
 export interface StudentResults {

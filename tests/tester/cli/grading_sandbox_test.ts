@@ -187,6 +187,20 @@ open(os.environ["MPCOMM_DATA"] + "/state", "w"), open("started", "w")`;
   assert.match(of("cem").sentence, /MiB of memory/);
 });
 
+sandboxTest("a late student sees none of the files that were graded before", async (root) => {
+  const checks = `import library\nassert unreadable("17.py") and unreadable("ben/node.py")`;
+  write(root, {
+    "class/library.py": "",
+    "class/17.py": PRELUDE + ECHO,
+    "class/18.py": PRELUDE + checks + ECHO,
+    "class/class.txt": `ada ${PYTHON_WORDS} 17.py\nben ${PYTHON_WORDS} ben/node.py`,
+  });
+  await grade(root, "echo --time 1s --report pages");
+  write(root, { "class/class.txt": `zoe python3 18.py` });
+  const { of, stderr } = await grade(root, "echo --time 1s --report pages");
+  assert.equal(of("zoe")?.verdict, "right", `${stderr}${of("zoe")?.stderr}`);
+});
+
 for (const [kind, { args, line, ending, own }] of Object.entries(KINDS)) {
   sandboxTest(`the time in which Go compiles a ${kind} program doesn't count`, async (root) => {
     write(root, {

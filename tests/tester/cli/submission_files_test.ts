@@ -38,7 +38,7 @@ async function findFiles(files: string[], roster: string, args = ["echo"]) {
   const options = parseOptions(command, words);
   const submissions = await loadRoster(path, options.workload, options, () => {});
   const show = (paths) => [...paths].map((path) => relative(folder, path) || ".").sort().join(" ");
-  return [...findSubmissionFiles(path, submissions, options).values()].map((found) => ({
+  return [...findSubmissionFiles(path, submissions, options, []).values()].map((found) => ({
     visible: show(found.visible),
     hidden: show(found.hidden),
     absence: found.absence,
@@ -180,6 +180,15 @@ test("a library, a launcher or a venv is visible if the line names it", async ()
   }
 });
 
+test("a toolchain's files in the class folder are visible, but not a classmate's", async () => {
+  const files = ["go.mod", "all/node_modules/a/a.js", ".python-version", "all/ben/package.json"];
+  const [ada] = await findVisible(
+    [...TEACHERS, ...files, ...filesOf("all/ada"), "package.json -> solution.py"],
+    "ada env go vet ./all/ada\nben env go vet ./all/ben",
+  );
+  assert.equal(ada, ".python-version all/ada all/node_modules go.mod");
+});
+
 test("roles and the teacher's scenario make files visible, but a student's doesn't", async () => {
   const scenario = (file) =>
     JSON.stringify({ roles: [{ name: "peer", copies: 2, command: `sh ${file}` }] });
@@ -244,6 +253,21 @@ test("arguments and files that the command builds aren't missing programs", asyn
       "./peer{index}",
     ]
   ) assert.equal((await findFiles(["node.py"], `ada ${form}`))[0].absence, null, form);
+});
+
+test("what a launcher would start isn't handed in if it is missing", async () => {
+  const files = ["run", "run.py", ...filesOf("ada")];
+  const absences = async (form, names) => {
+    const roster = names.map((name) => `${name} ${form.replace("X", name)}`).join("\n");
+    return (await findFiles(files, roster)).map(({ absence }) => absence);
+  };
+  for (const form of ["./run X", "sh run.py X/node.py", "sh -c './run X/src {index}'"]) {
+    const [ada, zoe] = await absences(form, ["ada", "zoe"]);
+    assert.equal(ada, null, form);
+    assert.match(zoe ?? "", /^zoe\S* doesn't exist$/, form);
+  }
+  assert.deepEqual(await absences("sh run.py X", ["total", "fifo"]), [null, null]);
+  await assert.rejects(absences("sh run.py X/node.py", ["zoe"]), /nobody else/);
 });
 
 test("an empty cell or folder isn't handed in, and a class of only those is refused", async () => {
