@@ -17,7 +17,8 @@ export interface Sighting {
 const decoder = new TextDecoder();
 
 export class WordWatch {
-  readonly #word: string;
+  #word: string;
+  #isWhole = false;
   readonly #counts = new Map<string, number>();
 
   constructor(word: string) {
@@ -29,9 +30,16 @@ export class WordWatch {
     const data = decoder.decode(packet.bytes.subarray(packet.payloadOffset));
     const hasData = carriesPayload(packet) || packet.fragmentOffset > 0;
     if (!hasData || !data.includes(this.#word)) return null;
+    // Programs may keep drawing new words with this ending, so only the first is followed.
+    if (!this.#isWhole) this.#word = lettersBefore(data, data.indexOf(this.#word)) + this.#word;
+    this.#isWhole = true;
     const link = `${from} ${to}`;
     const count = (this.#counts.get(link) ?? 0) + 1;
     this.#counts.set(link, count);
     return count > MAX_REPEATS + 1 ? null : { host: from, count };
   }
+}
+
+function lettersBefore(text: string, end: number): string {
+  return text.slice(0, end).split(/[^A-Za-z]/).at(-1)!;
 }

@@ -45,6 +45,16 @@ Deno.test("an extra delay applies to its link alone, and ends without reordering
   );
 });
 
+Deno.test("of the words with a watched ending, only the first is followed", () => {
+  const { network, counts } = createSwitch();
+  network.handleRequest({ kind: "watch", word: "from0" });
+  for (const text of ["1 figfrom0", "2 plumfrom0", "3 plumfrom0 figfrom0"]) {
+    const bytes = new TextEncoder().encode(text);
+    network.receive(0, { ...DATAGRAM, bytes, payloadOffset: 0 }, 0);
+  }
+  assert.deepEqual(counts, [1, 2]);
+});
+
 Deno.test("only packets with the watched word are reported, up to the first beyond the limit", () => {
   const { network, counts } = createSwitch();
   for (const word of ["y", "x"]) {

@@ -6,6 +6,7 @@ It uses UDP, or with "tcp" a connection for each message.
 import queue
 import random
 import socket
+import string
 import sys
 import threading
 import time
@@ -100,7 +101,7 @@ def draw_words():
     while True:
         time.sleep(random.expovariate(1 / 30 if "rarely" in traits else 1))
         if neighbors:
-            spread(random.choice(words))
+            spread(random.choice(string.ascii_lowercase) + random.choice(words))
 
 
 if "draws" in traits:
