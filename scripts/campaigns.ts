@@ -119,10 +119,10 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     env: { MPCOMM_EFFORT: "20", MPCOMM_SEED: "random" },
   },
   assignments: {
-    description: "right and wrong solutions of each assignment of test sockets, 10 times",
+    description: "right and wrong solutions of each assignment of test sockets, 20 times",
     args: [...TEST, "tests/tester/cli/sockets/assignments_test.ts"],
     // A slow ring takes three minutes, and gossip with rare words up to six.
-    env: { MPCOMM_EFFORT: "10", MPCOMM_TEST_BOUND_MS: "900000" },
+    env: { MPCOMM_EFFORT: "20", MPCOMM_TEST_BOUND_MS: "900000" },
   },
 };
 

@@ -101,9 +101,13 @@ const SYSTEM_TESTS: readonly string[] = [
 
 /**
  * Files that run alone, after all others. Under QEMU, one `lab` takes a minute of CPU time, so it
- * would exceed the limit of a wait if it shared the cores.
+ * would exceed the limit of a wait if it shared the cores. The assignments' races need a
+ * machine that isn't overloaded, which `--grade` sees to for a class.
  */
-export const EXCLUSIVE_TESTS: readonly string[] = ["tests/platforms/arm64_test.ts"];
+export const EXCLUSIVE_TESTS: readonly string[] = [
+  "tests/platforms/arm64_test.ts",
+  "tests/tester/cli/sockets/assignments_test.ts",
+];
 
 /** The files of a suite, in the order in which they start. Throws if a glob of the system suite matches nothing. */
 export function filesOfSuite(root: string, suite: Suite): string[] {

@@ -1,6 +1,6 @@
 /**
- * The built-in scenarios grade the variants of the programs in `solutions`: a sample once here, and
- * all ten times in `deno task campaigns assignments`.
+ * The built-in scenarios grade the variants of the programs in `solutions`: the table of textbook
+ * mistakes once here, and all variants twenty times in `deno task campaigns assignments`.
  */
 
 import assert from "node:assert/strict";
@@ -36,7 +36,7 @@ const BATCH_SIZE = 10;
 
 const test = concurrentTests(
   "the assignments",
-  IS_NIGHTLY ? 2 : 10,
+  IS_NIGHTLY ? 2 : 16,
   testWith(
     "user namespaces, Python and openssl",
     has("user namespaces") && canRun("python3", "--version") && canRun("openssl", "version"),
@@ -68,10 +68,13 @@ async function grade(args: string[], cwd = SOLUTIONS) {
 }
 
 async function gradeVariant(assignment, traits) {
-  const { fails, unchecked, inconclusive, shows } = ASSIGNMENTS[assignment].variants[traits];
+  const { fails, mayFail = [], unchecked, inconclusive, shows } =
+    ASSIGNMENTS[assignment].variants[traits];
   const timeout = timeoutOf(assignment, traits);
+  // A mistake may slip through one run in twenty. The campaign counts those, and CI tries more seeds.
+  const seeds = fails && !IS_NIGHTLY ? ["--runs", "3", "--jobs", "1", "--no-shrink"] : [];
   const { code, verdict, events, stderr } = await grade(
-    ["--assignment", assignment, ...timeout, ...solutionRoles(assignment, traits)],
+    ["--assignment", assignment, ...timeout, ...seeds, ...solutionRoles(assignment, traits)],
   );
   const trial = events.find(({ event }) => event === "trial");
   if (unchecked) {
@@ -81,7 +84,8 @@ async function gradeVariant(assignment, traits) {
   assert.equal(code, fails ? 3 : inconclusive ? 1 : 0, stderr);
   if (inconclusive) return assert.match(`${verdict.sentence} ${verdict.advice}`, inconclusive);
   if (shows) assert.match(`${verdict.sentence} ${verdict.stderr}`, shows);
-  const checks = verdict.checks.filter(({ outcome }) => outcome === (fails ? "violated" : "holds"));
+  const checks = verdict.checks.filter(({ outcome }) => outcome === (fails ? "violated" : "holds"))
+    .filter(({ name }) => !mayFail.includes(name));
   assert.deepEqual(checks.map(({ name }) => name), fails ?? ASSIGNMENTS[assignment].checks, stderr);
 }
 
@@ -97,27 +101,24 @@ for (const assignment of Object.keys(ASSIGNMENTS)) {
     if (!isSampled(isInCi)) continue;
     test(`${assignment}: ${traits || "the plain solution"}`, async () => {
       const errors: Error[] = [];
-      let runs = effort(1);
+      const runs = effort(1);
       const run = () => gradeVariant(assignment, traits).catch((error) => errors.push(error));
       await runInBatches(runs, run);
       // One run in twenty may miss a race, but none may fail a right solution.
-      if (IS_NIGHTLY && fails && errors.length === 1 && runs < 20) {
-        await runInBatches(20 - runs, run);
-        runs = 20;
-      }
       const summary = `${errors.length} of ${runs} runs of "${traits}" differ: ${errors[0]}`;
       assert.ok(errors.length <= (fails ? runs / 20 : 0), summary);
     });
   }
 }
 
-test("each trait exists, and some variant in CI fails each check", async () => {
+test("each trait exists, and the table has six mistakes that together fail each check", async () => {
   for (const [assignment, { variants }] of Object.entries(ASSIGNMENTS)) {
     const source = await Deno.readTextFile(`${SOLUTIONS}/${programOf(assignment)}`);
     const traits = Object.keys(variants).join(" ").match(/\S+/g)!;
     assert.deepEqual(traits.filter((trait) => !source.includes(`"${trait}"`)), []);
-    const failed = Object.values(variants)
-      .flatMap(({ fails = [], isInCi }) => isInCi ? fails : []);
+    const mistakes = Object.values(variants).filter(({ fails, isInCi }) => fails && isInCi);
+    assert.ok(mistakes.length >= 6, assignment);
+    const failed = mistakes.flatMap(({ fails }) => fails!);
     assert.deepEqual(new Set(failed), new Set(ASSIGNMENTS[assignment].checks));
   }
 });

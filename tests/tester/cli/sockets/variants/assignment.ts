@@ -4,6 +4,8 @@
 interface Variant {
   /** It is wrong, and fails exactly these checks. */
   fails?: string[];
+  /** The checks that the same bug fails in some runs only. */
+  mayFail?: string[];
   /** It is wrong, but the result lists this rule as not checked. */
   unchecked?: RegExp;
   /** The set-up may be to blame, for this reason. */

@@ -1,5 +1,8 @@
 import { type Assignment, overBothTransports } from "./assignment.ts";
 
+/** Endless words may fill the stopped peer's backlog, and then block its neighbor. */
+const ENDLESS = { fails: ["gossip stops"], mayFail: ["spreads up to a stopped node"] };
+
 export const GOSSIP: Assignment = {
   roles: { peer: "{name} {machines}" },
   checks: [
@@ -15,9 +18,9 @@ export const GOSSIP: Assignment = {
       "one-way": { fails: ["reaches the other end"] },
       "only-tells": { fails: ["spreads up to a stopped node"] },
       "tells-everybody": { fails: ["doesn't pass a stopped node"] },
-      "forgets": { fails: ["gossip stops"] },
-      "stops-by-chance integer-division": { fails: ["gossip stops"] },
-      "rounds forever": { fails: ["gossip stops"] },
+      "forgets": ENDLESS,
+      "stops-by-chance integer-division": ENDLESS,
+      "rounds forever": ENDLESS,
     }),
     "": {},
     "random-walk": {},

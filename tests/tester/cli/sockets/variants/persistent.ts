@@ -41,7 +41,11 @@ export const PERSISTENT: Assignment = {
     "listens-late": { fails: [MISSED] },
     "replays-at-once one-recv": { fails: [MISSED], isInCi: true },
     "threads unlocked-replay": { fails: [MISSED] },
-    "threads unlocked-replay online-before-replay": { fails: [DUPLICATES], isInCi: true },
+    "threads unlocked-replay online-before-replay": {
+      fails: [DUPLICATES],
+      mayFail: [MISSED],
+      isInCi: true,
+    },
 
     "td-of-absence": { fails: [MISSED] },
     "td-of-five": { fails: [MISSED], isInCi: true },
