@@ -49,6 +49,8 @@ export interface StartOptions {
    * the program.
    */
   readonly prefix?: readonly string[];
+  /** The limit of each wait, for a program that is known to need longer than most. */
+  readonly boundMs?: number;
 }
 
 /**
@@ -68,9 +70,10 @@ export class Program implements AsyncDisposable {
    * Attaches to a child, which is named by its command line. `last` stops it at the end of the
    * test.
    */
-  constructor(command: string, child: Child, last: Deno.Signal = "SIGTERM") {
-    this.#changed = new Waiter(() =>
-      `${command}: stdout:\n${this.#stdout}\nstderr:\n${this.#stderr}`
+  constructor(command: string, child: Child, last: Deno.Signal = "SIGTERM", boundMs?: number) {
+    this.#changed = new Waiter(
+      () => `${command}: stdout:\n${this.#stdout}\nstderr:\n${this.#stderr}`,
+      boundMs,
     );
     this.#child = child;
     this.#last = last;
@@ -215,7 +218,7 @@ export class RunningProcess extends Program {
     return new RunningProcess(args, options);
   }
 
-  private constructor(args: readonly string[], { prefix = [], ...options }: StartOptions) {
+  private constructor(args: readonly string[], { prefix = [], boundMs, ...options }: StartOptions) {
     const [command, ...words] = [...prefix, ...mpcommWords(), ...args];
     const child = new Deno.Command(command!, {
       args: words,
@@ -224,7 +227,7 @@ export class RunningProcess extends Program {
       stdout: "piped",
       stderr: "piped",
     }).spawn();
-    super(`mpcomm ${args.join(" ")}`, child, "SIGKILL");
+    super(`mpcomm ${args.join(" ")}`, child, "SIGKILL", boundMs);
     this.pid = child.pid;
   }
 

@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { TEST_TIMEOUT_MS } from "../../../../scripts/run_tests/time_limits.ts";
 import { commandLine } from "../../../../src/os/shell_quote.ts";
 import { mpcommWords } from "../../../cli/mpcomm.ts";
 import { assertRefused, runToEnd } from "../../../cli/processes.ts";
@@ -34,13 +35,15 @@ const SOLUTIONS = fileURLToPath(new URL("solutions", import.meta.url));
 /** Runs mostly wait, so several of one variant run at a time. */
 const BATCH_SIZE = 10;
 
+const testWithTools = testWith(
+  "user namespaces, Python and openssl",
+  has("user namespaces") && canRun("python3", "--version") && canRun("openssl", "version"),
+);
+
 const test = concurrentTests(
   "the assignments",
   IS_NIGHTLY ? 2 : 16,
-  testWith(
-    "user namespaces, Python and openssl",
-    has("user namespaces") && canRun("python3", "--version") && canRun("openssl", "version"),
-  ),
+  (name, fn) => testWithTools({ name, fn, timeout: effort(4, 4) * TEST_TIMEOUT_MS }),
 );
 
 function programOf(assignment) {
@@ -61,7 +64,10 @@ function solutionRoles(assignment, traits = "") {
 }
 
 async function grade(args: string[], cwd = SOLUTIONS) {
-  const ending = await runToEnd(["test", "sockets", "--json", ...args], { cwd });
+  const ending = await runToEnd(["test", "sockets", "--json", ...args], {
+    cwd,
+    boundMs: TEST_TIMEOUT_MS,
+  });
   // deno-lint-ignore no-explicit-any
   const verdict: any = ending.events.find(({ event }) => event === "verdict");
   return { ...ending, verdict };
