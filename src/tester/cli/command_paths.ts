@@ -18,6 +18,7 @@ const KERNEL_PATH = /^\/(?:dev(?!\/shm\/)|proc|sys)\b/;
 
 /** The words after which a program's folder follows. */
 const BEFORE_FOLDER = /^(?:cd|-C|-cp|-classpath|--class-path)$/;
+const CLASS_PATH = /^(?:-cp|-classpath|--class-path)$/;
 const BEFORE_MODULE = /^(?:-m|java)$/;
 
 /** Whether a file's name has all words of the student's name, or only such words. */
@@ -48,6 +49,10 @@ export function findCommandPaths(
       if (index === 0 && !/[/=]/.test(word) && !SOURCE_FILE.test(word)) continue; // It's on the PATH.
       const previous = words[index - 1] ?? "";
       const named = resolveWord(word, previous, folder);
+      const classPath = CLASS_PATH.test(words[index - 2] ?? "") ? previous : "";
+      named.push(
+        ...resolveWord(classPath, "", folder).flatMap((base) => resolveWord(word, "java", base)),
+      );
       const existing = named.filter((path) => existsSync(path) && !KERNEL_PATH.test(path));
       paths.push(...existing.map((path) => findToolchain(path, folder) ?? path));
       const isModule = BEFORE_MODULE.test(previous);
@@ -55,13 +60,13 @@ export function findCommandPaths(
         !/^(?:-o|>)$/.test(previous);
       const looksLikeProgram = SOURCE_FILE.test(word) ||
         word.includes("/") && commands.length === 1 ||
-        isModule && named.some((path) => isNamedAfter(basename(dirname(path)), student));
+        isModule && named.some(isStudents);
       if (BEFORE_FOLDER.test(previous)) {
         found ??= named.find((path) => isNamedAfter(basename(path), student)) ?? existing[0] ??
           named[0];
       } else if (isOperand && !isInterpreter(words.slice(index), folder)) {
         const mayLaunch = found && !isSettled && !previous.startsWith("-") && !isStudents(found);
-        if (mayLaunch) launched ??= named.find(isStudents) ?? null;
+        if (mayLaunch) launched ??= [...existing, ...named].find(isStudents) ?? null;
         found ??= existing[0] ?? (looksLikeProgram ? named[0] : undefined);
         isSettled ||= isModule && found === undefined;
       }

@@ -186,8 +186,7 @@ function findView(
     !COLLECTION.test(basename(path)) && !isShared(path) && !taken.has(stemOf(path)) &&
     !classmates.some((each) => isNamedAfter(basename(path), each.name)) &&
     !isLink(path) && (!isPrivate(path) || isPrivate(anchor)) &&
-    // Beside a student's folder, the other folders may be those of students who aren't listed.
-    !(isFolder(path) && (general.has(dirname(path)) || dirname(path) === dirname(home)));
+    !(isFolder(path) && general.has(dirname(path)));
   const named = paths.filter((path) => path === classFolder || !general.has(path));
   const projectFiles = ancestry(home).filter((path) =>
     isBelow(path, [classFolder]) && isShared(path)

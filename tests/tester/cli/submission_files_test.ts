@@ -270,6 +270,21 @@ test("what a launcher would start isn't handed in if it is missing", async () =>
   await assert.rejects(absences("sh run.py X/node.py", ["zoe"]), /nobody else/);
 });
 
+test("classes and modules in one folder belong to their students", async () => {
+  const files = ["ada", "ben"].flatMap((x) => [`${x}.class`, `out/${x}/Node.class`]);
+  const forms = {
+    "env java X": "ada.class out",
+    "env java -cp . X": "ada.class out",
+    "env java -cp out X.Node": "out/ada out/common",
+  };
+  for (const [form, visible] of Object.entries(forms)) {
+    const lines = ["ada", "ben", "zoe"].map((name) => `${name} ${form.replace("X", name)}`);
+    const [ada, , zoe] = await findFiles([...files, "out/common/A.class"], lines.join("\n"));
+    assert.deepEqual([ada.visible, ada.absence], [visible, null], form);
+    assert.match(zoe.absence ?? "", /zoe\S* doesn't exist$/, form);
+  }
+});
+
 test("an empty cell or folder isn't handed in, and a class of only those is refused", async () => {
   const files = ["ada/node.py", "eva/.git/HEAD"];
   const absences = async (roster, args?) =>
