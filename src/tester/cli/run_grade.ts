@@ -27,7 +27,7 @@ import { Gradebook } from "../report/gradebook.ts";
 import { ClassFiles, readGradebook } from "./class_files.ts";
 import { type Grade, gradeSubmission, WITHOUT_RUN } from "./grade_submission.ts";
 import { prepareSandboxes } from "./grading_sandbox.ts";
-import type { OutFolder } from "./out_folder.ts";
+import { OutFolder } from "./out_folder.ts";
 import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import { runUnderLoad } from "./run_under_load.ts";
@@ -122,7 +122,7 @@ export async function runGrade(
   const outPaths = listPaths(options.out, "");
   for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
   for (const outPath of outPaths.values()) {
-    (await openOutFolder(outPath, terminal))[Symbol.dispose]();
+    (await OutFolder.open(outPath, terminal))[Symbol.dispose]();
   }
   using signals = catchSignals({ terminal });
   const pace = `${
@@ -200,7 +200,7 @@ export async function runGrade(
     const [reportPath, outPath] = [reportPaths.get(submission), outPaths.get(submission)];
     if (reportPath !== undefined && grade?.report === null) await rm(reportPath, { force: true });
     if (outPath !== undefined && grade?.runs === 0) {
-      using folder = await openOutFolder(outPath, terminal);
+      using folder = await OutFolder.open(outPath, terminal);
       folder.clear();
     }
   }
@@ -269,11 +269,6 @@ function gradingCommandLine(file: string, options: TestOptions): string {
     ...formatFlags(options),
     ...options.noSandbox ? ["--no-sandbox"] : [],
   ]);
-}
-
-async function openOutFolder(path: string, terminal: Terminal): Promise<OutFolder> {
-  const { OutFolder } = await import("./out_folder.ts");
-  return await OutFolder.open(path, terminal);
 }
 
 function toResult({ column, classColumn }: Submission, grade: Outcome | undefined): TestResult {
