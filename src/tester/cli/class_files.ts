@@ -24,7 +24,7 @@ import {
 import { GradeSheet } from "../report/class_csv.ts";
 import { renderClassIndex } from "../report/class_index.ts";
 import type { ClassResults } from "../report/class_results.ts";
-import { Gradebook } from "../report/gradebook.ts";
+import { Gradebook } from "./gradebook.ts";
 
 const CSV_FILE = "grades.csv";
 const GRADEBOOK_FILE = ".mpcomm-grades.json";

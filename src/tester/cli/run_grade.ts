@@ -23,9 +23,9 @@ import {
   isVerdict,
   type TestResult,
 } from "../report/class_results.ts";
-import { Gradebook } from "../report/gradebook.ts";
 import { ClassFiles, readGradebook } from "./class_files.ts";
 import { type Grade, gradeSubmission, WITHOUT_RUN } from "./grade_submission.ts";
+import { Gradebook } from "./gradebook.ts";
 import { prepareSandboxes } from "./grading_sandbox.ts";
 import { OutFolder } from "./out_folder.ts";
 import { loadRoster, type Submission } from "./roster.ts";

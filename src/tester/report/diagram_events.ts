@@ -17,7 +17,7 @@ import {
   type RunRecord,
   type TranscriptData,
 } from "../history/run_history.ts";
-import { listQuotedWords } from "./event_rows.ts";
+import { listQuotedWords } from "./run_summary.ts";
 
 /**
  * `request`, `answer` (a reply) and `delivery` are between a node and its clients. `send` and

@@ -91,8 +91,3 @@ export function formatEventHeading(lanes: readonly string[], event: DiagramEvent
       return kind === "violation" ? "✗" : "";
   }
 }
-
-/** Returns the words that a failed check of a script is about, which its sentence quotes. */
-export function listQuotedWords(sentence: string): string[] {
-  return Array.from(sentence.matchAll(/“(.+?)”|"(.+?)"/g), ([, curly, plain]) => curly ?? plain!);
-}

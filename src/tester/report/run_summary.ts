@@ -167,3 +167,8 @@ export function describeLateness({ lateMs }: TestRunStats): string[] {
 function formatPercentiles({ p50, p99, max }: Percentiles): string {
   return `p50 ${formatMs(p50)}, p99 ${formatMs(p99)}, max ${formatMs(max)}`;
 }
+
+/** Returns the words that a failed check of a script is about, which its sentence quotes. */
+export function listQuotedWords(sentence: string): string[] {
+  return Array.from(sentence.matchAll(/“(.+?)”|"(.+?)"/g), ([, curly, plain]) => curly ?? plain!);
+}

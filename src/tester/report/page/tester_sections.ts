@@ -18,8 +18,7 @@ import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
 import { createViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
-import { listQuotedWords } from "../event_rows.ts";
-import { requestTable } from "../run_summary.ts";
+import { listQuotedWords, requestTable } from "../run_summary.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { createMessageDiagram } from "./message_diagram.ts";
 

@@ -1,8 +1,8 @@
 /** The results of all gradings in one folder, and the columns and file names that they occupy. */
 
 import { TEST_WORKLOADS } from "../protocol/messages.ts";
-import type { Cells, GradedStudent, GradeSheet } from "./class_csv.ts";
-import { type ClassResults, isVerdict, type TestResult } from "./class_results.ts";
+import type { Cells, GradedStudent, GradeSheet } from "../report/class_csv.ts";
+import { type ClassResults, isVerdict, type TestResult } from "../report/class_results.ts";
 
 const FORMAT = 1;
 /** The fields that are maps. They are stored as lists of pairs, which keeps their order. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { GradeSheet } from "../../../src/tester/report/class_csv.ts";
-import { Gradebook } from "../../../src/tester/report/gradebook.ts";
+import { Gradebook } from "../../../src/tester/cli/gradebook.ts";
 
 const HEADER = "name,right,tests,echo,reason";
 
