@@ -365,7 +365,7 @@ export class ScriptRun {
     // A duplicate may be right behind the words. But a line with an interval replies to them at once.
     const isReplyDue = next?.kind === "type" && !next.awaitsQuiet &&
       [check.once, check.inOrder, check.sameOrder, check.lacks].flat().length === 0;
-    if (hasWaited && !isReplyDue) yield* this.#settle();
+    if (hasWaited && isActive() && !isReplyDue) yield* this.#settle();
     return findAll().filter(({ kind }) => kind !== "missing" || !check.mayLack);
   }
 

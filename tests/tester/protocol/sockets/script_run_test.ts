@@ -291,7 +291,7 @@ Deno.test("different orders are final once the programs are quiet, and may heal 
     until(Infinity, (now) => act(programs, now));
     return outcomes();
   };
-  assert.deepEqual(resultOf(() => {}), ["6100 sameOrder 1"]);
+  assert.deepEqual(resultOf(() => {}), ["5550 sameOrder 1"]);
   const deliverLate = (programs, now) => now < 9000 ? programs.packets++ : programs.logs[1] += " b";
   assert.deepEqual(resultOf(deliverLate), ["9550"]);
 });
