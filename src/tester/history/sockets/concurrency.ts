@@ -44,7 +44,7 @@ export function hasConcurrentMessages(
 
 /**
  * Whether a host sent before it could have heard from the previous sender. With a token, none ever
- * does, so a quick succession of senders counts too.
+ * does, so a quick change of senders counts too.
  */
 function hasCompetingSenders(
   burst: readonly Send[],
