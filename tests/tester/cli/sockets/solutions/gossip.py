@@ -40,9 +40,9 @@ def send(name, kind, word):
 
 def receive():
     if "tcp" not in traits:
-        return sock.recv(999).decode().split()
+        return sock.recv(65535).decode().split()
     with sock.accept()[0] as connection:
-        return connection.recv(999).decode().split()
+        return connection.makefile().read().split()
 
 
 def push(word):
@@ -69,8 +69,9 @@ def push_in_rounds():
         for name in random.sample(list(neighbors), min(1, len(neighbors))):
             for word in list(known):
                 rounds[word] = rounds.get(word, 0) + 1
-                if rounds[word] <= 20 or "forever" in traits:
-                    send(name, "word", word)
+            hot = [word for word in rounds if rounds[word] <= 20 or "forever" in traits]
+            if hot:
+                send(name, "words", ",".join(hot))
 
 
 def push_backlog():
@@ -114,6 +115,9 @@ while True:
     if kind == "link":
         if "one-way" not in traits:
             neighbors.add(source)
+    elif kind == "words":
+        for each in set(word.split(",")) - known:
+            spread(each)
     elif kind == "word":
         if "stops-by-chance" in traits or "one-at-a-time" in traits:
             send(source, "old" if word in known else "new", word)
