@@ -53,7 +53,9 @@ function programOf(assignment) {
 function timeoutOf(assignment, traits) {
   // Only a script waits for the timeout when a program is wrong.
   if (assignment === "multicast") return ["--timeout", "60s"];
-  return assignment === "random-gossip" && !traits.includes("rarely") ? ["--timeout", "30s"] : [];
+  return assignment === "random-gossip" && !/rarely|slowly/.test(traits)
+    ? ["--timeout", "30s"]
+    : [];
 }
 
 function solutionRoles(assignment, traits = "") {

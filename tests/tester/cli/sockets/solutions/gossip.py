@@ -100,7 +100,8 @@ def draw_words():
     with open("words.txt") as file:
         words = file.read().split()
     while True:
-        time.sleep(random.expovariate(1 / 30 if "rarely" in traits else 1))
+        mean_seconds = 30 if "rarely" in traits else 10 if "slowly" in traits else 1
+        time.sleep(random.expovariate(1 / mean_seconds))
         if neighbors:
             spread(random.choice(string.ascii_lowercase) + random.choice(words))
 

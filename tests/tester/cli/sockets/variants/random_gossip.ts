@@ -10,7 +10,8 @@ export const RANDOM_GOSSIP: Assignment = {
       "draws one-way": { fails: ["reaches the other end"] },
       "draws only-tells": { fails: ["reaches the other end"] },
       "draws tells-everybody": { fails: ["only along links"] },
-      "draws stops-by-chance integer-division": { fails: ["gossip stops"] },
+      // At one word a second, endless words would crowd each other out of a blocking peer.
+      "draws slowly stops-by-chance integer-division": { fails: ["gossip stops"] },
       "draws rounds forever": { fails: ["gossip stops"] },
     }),
     "draws": {},
