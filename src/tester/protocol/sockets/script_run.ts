@@ -111,6 +111,8 @@ export class ScriptRun {
   /** Infinity until the last step is over. */
   endedAt: Millis = Infinity;
   deadline: Millis = 0;
+  /** Whether a link has been slowed for checks that need no words. A program may then even exit. */
+  mayGiveUp = false;
   readonly #rules: ScriptRules;
   readonly #programs: ScriptedPrograms;
   readonly #remainingSteps: Waiting;
@@ -173,6 +175,7 @@ export class ScriptRun {
           break;
         case "delay":
           this.#extraDelayMs = step.delayMs;
+          this.mayGiveUp ||= hasOnlyLenientChecks(steps.slice(index));
           this.#programs.request({
             ...step,
             from: step.from.map(this.#programs.machineOf),
@@ -442,4 +445,9 @@ export class ScriptRun {
   #read({ programs, source }: CheckStep): ProgramText[] {
     return programs.map((program) => ({ program, text: this.#programs.read(program, source) }));
   }
+}
+
+function hasOnlyLenientChecks(steps: readonly Step[]): boolean {
+  const checks = steps.filter((step) => step.kind === "check");
+  return checks.length > 0 && checks.every(({ mayLack }) => mayLack);
 }

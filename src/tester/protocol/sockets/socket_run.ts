@@ -270,6 +270,7 @@ export class SocketRun {
   /** The first error counts even after the end, when the rest of the logs is read. */
   handleError(id: number, kind: NodeError["kind"], diagnostic: Diagnostic, now: Millis): void {
     const { host, label, isHelper } = this.#programs[id]!;
+    if (kind === "end" && !isHelper && this.#script?.mayGiveUp) return this.handleExit(id, now);
     if (this.#ending === null) this.#now = now;
     // A changed prompt would be on stdout.
     const tail = isHelper || kind === "setUp" ? this.#outbox.stdoutTail(id) : "";

@@ -331,6 +331,24 @@ Deno.test("with mayLack, only the order of the words that have arrived counts", 
   assert.deepEqual(resultOf("c a"), ["2050 sameOrder 1"]);
 });
 
+Deno.test("a program may give up on a slow link, if no later check needs its words", () => {
+  const endingOf = (mayLack, crashAt) => {
+    const { run, until, programs } = scene([
+      { wait: "1s" },
+      { host: "p0", delay: "8s" },
+      { check: "x", host: "p", sameOrder: ["a", "b"], mayLack },
+    ]);
+    programs.logs = ["a", "a"];
+    until(crashAt);
+    run.handleError(0, "end", { sentence: "exited with code 1", advice: "" }, crashAt);
+    until();
+    return run.ending;
+  };
+  assert.equal(endingOf(true, 2000), "script");
+  assert.equal(endingOf(true, 1000), "error");
+  assert.equal(endingOf(false, 2000), "error");
+});
+
 Deno.test("a word must disappear from the packets, within a number of them and a time", () => {
   const resultOf = (periodMs, lastAt, host = 0) => {
     const { until, programs, outcomes } = scene([{ check: "x", host: "p0", stopsSending: "a" }]);

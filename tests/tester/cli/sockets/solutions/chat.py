@@ -44,6 +44,8 @@ def send(peer, data):
             with socket.create_connection(peer, 3 if "gives-up" in traits else None) as connection:
                 connection.sendall(data)
         except OSError as error:
+            if "exits" in traits:
+                raise
             print(error, file=sys.stderr)
     else:
         sock.sendto(data, peer)

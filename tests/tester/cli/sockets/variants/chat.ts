@@ -20,6 +20,7 @@ export const CHAT: Assignment = {
     "echoes resends": { isInCi: true },
     "reconnects": {},
     "reconnects gives-up": {},
+    "reconnects gives-up exits": {},
     "reconnects never-merges": { fails: ["one order"] },
     "reconnects past-the-head": { fails: ["one order"] },
     "reconnects long-timer": { fails: ["one order"] },
