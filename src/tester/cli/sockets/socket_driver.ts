@@ -19,6 +19,7 @@ import {
 } from "../../host/sockets/socket_run_host.ts";
 import { VirtualNetwork } from "../../host/sockets/virtual_network.ts";
 import type { Scenario } from "../../protocol/sockets/scenario.ts";
+import { mayBeDueToLoad } from "../../protocol/sockets/script.ts";
 import type { Driver, Runner, RunObservers, RunWriter } from "../checked_run.ts";
 import type { Submission } from "../roster.ts";
 import { comparesLogs, DEFAULTS, type TestOptions, type TestSpec } from "../test_options.ts";
@@ -142,7 +143,7 @@ function createRunner(testbed: Testbed, observers: RunObservers): Runner {
     const run = result && {
       ...toCheckedRun(test, settings, result),
       hasTimedMismatch: result.script.outcomes.flatMap(({ mismatches }) => mismatches)
-        .some(({ kind }) => kind !== "sameOrder" && kind !== "repeated"),
+        .some((mismatch) => mayBeDueToLoad(mismatch, settings.timeoutMs)),
     };
     await writer?.saveVerdict(run);
     return run;

@@ -125,6 +125,15 @@ export interface ScriptRecord {
   readonly outcomes: readonly CheckOutcome[];
 }
 
+/** No load that a grading tolerates keeps a word from a log for this long. */
+const AMPLE_TIMEOUT_MS = 300_000;
+
+/** Whether a right program can have this mismatch, if it is kept waiting for a processor. */
+export function mayBeDueToLoad({ kind }: Mismatch, timeoutMs: Millis): boolean {
+  if (kind === "missing") return timeoutMs < AMPLE_TIMEOUT_MS;
+  return kind !== "sameOrder" && kind !== "repeated" && kind !== "resent";
+}
+
 /** Returns each way in which a text fails a check of words. Missing words come last. */
 export function findMismatches(check: CheckStep, texts: readonly ProgramText[]): Mismatch[] {
   const { required, once, inOrder, sameOrder, lacks } = check;

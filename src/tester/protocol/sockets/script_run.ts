@@ -133,7 +133,7 @@ export class ScriptRun {
   #now: Millis = 0;
   #packetCount = 0;
   #lastPacketAt: Millis = -Infinity;
-  /** From when the next check's timeout counts. Failed checks in a row share one. */
+  /** From when the next check's timeout counts. Failed checks share one, if no step between them waits. */
   #expectedSince: Millis = 0;
 
   constructor(steps: readonly Step[], rules: ScriptRules, programs: ScriptedPrograms) {
@@ -262,8 +262,10 @@ export class ScriptRun {
     }
     const wasBusy = this.#programs.lastGrowthAt() > (startedAt + this.#now) / 2;
     this.outcomes.push({ step, at: this.#now, mismatches, earlierStall, wasBusy });
-    if (mismatches.length === 0) this.#expectedSince = this.#now;
-    else this.#failedChecks.add(check.name);
+    if (mismatches.length > 0) this.#failedChecks.add(check.name);
+    else if (this.#now > startedAt || this.#failedChecks.size === 0) {
+      this.#expectedSince = this.#now;
+    }
   }
 
   /** Returns a diagnostic if a check found only empty logs, and the scenario may be to blame. */

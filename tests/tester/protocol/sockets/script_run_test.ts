@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { EMPTY_FAULT_PLAN } from "../../../../src/base/fault_plan.ts";
-import { findMismatches } from "../../../../src/tester/protocol/sockets/script.ts";
+import { findMismatches, mayBeDueToLoad } from "../../../../src/tester/protocol/sockets/script.ts";
 import { virtualRun } from "./virtual_run.ts";
 
 const PEERS = { name: "p", copies: 2, command: "p" };
@@ -347,6 +347,24 @@ Deno.test("a program may give up on a slow link, if no later check needs its wor
   assert.equal(endingOf(true, 2000), "script");
   assert.equal(endingOf(true, 1000), "error");
   assert.equal(endingOf(false, 2000), "error");
+});
+
+Deno.test("a check that passes at once gives the next one no further timeout", () => {
+  const { until, programs, outcomes } = scene(
+    ["a", "b", "c"].map((word) => ({ check: word, host: "p0", has: [word] })),
+  );
+  programs.logs[0] = "b";
+  until();
+  assert.deepEqual(outcomes(), ["2050 missing 0", "2050", "2050 missing 0"]);
+});
+
+Deno.test("load explains neither endless gossip, nor a word that is missing for minutes", () => {
+  const isDoubtful = (kind, timeoutMs) =>
+    mayBeDueToLoad({ kind, program: 0, text: "", words: ["a"] }, timeoutMs);
+  assert.equal(isDoubtful("missing", 40_000), true);
+  assert.equal(isDoubtful("missing", 360_000), false);
+  assert.equal(isDoubtful("resent", 40_000), false);
+  assert.equal(isDoubtful("forbidden", 360_000), true);
 });
 
 Deno.test("a word must disappear from the packets, within a number of them and a time", () => {
