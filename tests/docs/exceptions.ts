@@ -33,6 +33,10 @@ export const NOT_RUN: readonly Exception[] = [
     reason: "it needs a solution: tests/tester/cli/sockets/example_programs_test.ts runs it",
   },
   {
+    start: "mpcomm test sockets --peers 3 --deliveries 60 --grade",
+    reason: "it needs a class: examples/20_sockets grades one",
+  },
+  {
     start: "nats-server -c nats.conf",
     reason: "it takes three machines: examples/17_replicated does the same on one",
   },

@@ -282,7 +282,9 @@ socketTest("a class's results explain crashes and set-ups, in the class's column
       "eva . --role p=./missing",
     ].join("\n"),
   );
-  await test(cwd, "--scenario class.json --timeout 15s --grade class.txt --report pages");
+  const args = "--scenario class.json --timeout 15s --grade class.txt --report pages";
+  const { code, stdout, stderr } = await test(cwd, args);
+  assert.equal(code, 3, stdout + stderr);
   const rows = Deno.readTextFileSync(`${cwd}/pages/grades.csv`).trim().replaceAll('"', "").split(
     "\r\n",
   );
