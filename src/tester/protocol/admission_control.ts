@@ -38,7 +38,7 @@ interface Attempt {
 /** The limits are per core. The first round lets programs that busy-wait share the cores. */
 const ROUNDS = [
   { maxLoad: 6, maxJobs: Infinity },
-  { maxLoad: 1, maxJobs: 4 },
+  { maxLoad: 1, maxJobs: 8 },
   { maxLoad: 0, maxJobs: 0 },
 ] as const;
 
