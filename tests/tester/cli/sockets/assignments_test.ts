@@ -1,6 +1,6 @@
 /**
  * The built-in scenarios grade the variants of the programs in `solutions`: the table of textbook
- * mistakes once here, and all variants twenty times in `deno task campaigns assignments`.
+ * bugs once here, and all variants twenty times in `deno task campaigns assignments`.
  */
 
 import assert from "node:assert/strict";
@@ -119,14 +119,14 @@ for (const assignment of Object.keys(ASSIGNMENTS)) {
   }
 }
 
-test("each trait exists, and the table has six mistakes that together fail each check", async () => {
+test("each trait exists, and the table has six bugs that together fail each check", async () => {
   for (const [assignment, { variants }] of Object.entries(ASSIGNMENTS)) {
     const source = await Deno.readTextFile(`${SOLUTIONS}/${programOf(assignment)}`);
     const traits = Object.keys(variants).join(" ").match(/\S+/g)!;
     assert.deepEqual(traits.filter((trait) => !source.includes(`"${trait}"`)), []);
-    const mistakes = Object.values(variants).filter(({ fails, isInCi }) => fails && isInCi);
-    assert.ok(mistakes.length >= 6, assignment);
-    const failed = mistakes.flatMap(({ fails }) => fails!);
+    const bugs = Object.values(variants).filter(({ fails, isInCi }) => fails && isInCi);
+    assert.ok(bugs.length >= 6, assignment);
+    const failed = bugs.flatMap(({ fails }) => fails!);
     assert.deepEqual(new Set(failed), new Set(ASSIGNMENTS[assignment].checks));
   }
 });

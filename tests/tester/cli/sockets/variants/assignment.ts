@@ -24,7 +24,7 @@ export interface Assignment {
   variants: Record<string, Variant>;
 }
 
-/** The rows of the table of textbook mistakes, over UDP and over TCP. CI runs each of them. */
+/** The rows of the table of textbook bugs, over UDP and over TCP. CI runs each of them. */
 export function overBothTransports(rows: Record<string, Variant>): Record<string, Variant> {
   return Object.fromEntries(
     Object.entries(rows).flatMap(([traits, variant]) =>
