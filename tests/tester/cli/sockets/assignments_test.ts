@@ -79,7 +79,7 @@ async function gradeVariant(assignment, traits) {
   const { fails, mayFail = [], unchecked, inconclusive, shows } =
     ASSIGNMENTS[assignment].variants[traits];
   const timeout = timeoutOf(assignment, traits);
-  // A mistake may slip through one run in twenty. The campaign counts those, and CI tries more seeds.
+  // A bug may slip through one run in twenty. The campaign counts those, and CI tries more seeds.
   const seeds = fails && !IS_NIGHTLY ? ["--runs", "3", "--jobs", "1", "--no-shrink"] : [];
   const { code, verdict, events, stderr } = await grade(
     ["--assignment", assignment, ...timeout, ...seeds, ...solutionRoles(assignment, traits)],
