@@ -5,7 +5,12 @@
 
 import type { Address } from "../base/address.ts";
 import type { Authenticator } from "./authenticator.ts";
-import { identifyFromReply, probeServer } from "./server_probe.ts";
+import {
+  identifyFromReply,
+  probeServer,
+  REPLYING_SERVER_TIMEOUT_MS,
+  SILENT_SERVER_TIMEOUT_MS,
+} from "./server_probe.ts";
 import { openTcp } from "./tcp_client.ts";
 import {
   airPlayHint,
@@ -22,11 +27,15 @@ export async function explainWrongServer(
   expectedKind: string,
   address: Address,
   error: Error,
-  authenticator?: Authenticator,
+  { authenticator, hasReplied }: { authenticator?: Authenticator | undefined; hasReplied: boolean },
 ): Promise<Error> {
   // A server of a text protocol waits for a line break, which a handshake doesn't have.
   const isSilent = error.cause instanceof HandshakeTimeoutError;
-  const actualServer = await identifyServer(address, isSilent ? undefined : authenticator);
+  const actualServer = await identifyServer(
+    address,
+    isSilent ? undefined : authenticator,
+    hasReplied ? REPLYING_SERVER_TIMEOUT_MS : SILENT_SERVER_TIMEOUT_MS,
+  );
   if (actualServer === null && !isSilent) error.message += airPlayHint(address.port);
   if (actualServer === null || actualServer.includes(expectedKind)) return error;
   return connectError(new WrongServerError(actualServer, { cause: error }), expectedKind, address);
@@ -39,8 +48,12 @@ export async function explainWrongServer(
 export async function identifyServer(
   address: Address,
   authenticator?: Authenticator,
+  timeoutMs = SILENT_SERVER_TIMEOUT_MS,
 ): Promise<string | null> {
-  return await probeServer((timeoutMs) => openTcp("server", address, { timeoutMs, authenticator }))
+  return await probeServer(
+    () => openTcp("server", address, { timeoutMs, authenticator }),
+    timeoutMs,
+  )
     .then(
       identifyFromReply,
       ({ cause }) => cause instanceof WrongServerError ? cause.message : null,

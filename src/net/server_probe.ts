@@ -7,8 +7,11 @@ import { encodeFrame, FrameReader } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
 import { type ByteStream, remoteReason } from "./authenticator.ts";
 
-/** The timeout for connecting. Waiting for the reply has a separate timeout of the same length. */
-const PROBE_TIMEOUT_MS = 1000;
+/** The timeout for a server that may never reply. */
+export const SILENT_SERVER_TIMEOUT_MS = 1000;
+
+/** The timeout for a server that has just replied to something else, and may merely be busy. */
+export const REPLYING_SERVER_TIMEOUT_MS = 5000;
 
 /** Its length is a line break, so that servers of text protocols reply too. */
 export const PROBE_FRAME: Uint8Array = encodeFrame({ type: "who" });
@@ -31,14 +34,16 @@ const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
 /**
  * Sends the probe over a new connection, and returns the reply, which is empty if there is none.
  *
+ * @param timeoutMs How long to wait for the reply.
  * @throws {Error} from `connect`.
  */
 export async function probeServer(
-  connect: (timeoutMs: number) => Promise<ByteStream>,
+  connect: () => Promise<ByteStream>,
+  timeoutMs: number,
 ): Promise<Uint8Array> {
   using cleanup = new DisposableStack();
-  const connection = cleanup.use(await connect(PROBE_TIMEOUT_MS));
-  cleanup.adopt(setTimeout(() => cleanup.dispose(), PROBE_TIMEOUT_MS), clearTimeout);
+  const connection = cleanup.use(await connect());
+  cleanup.adopt(setTimeout(() => cleanup.dispose(), timeoutMs), clearTimeout);
   const reply = new Uint8Array(1024);
   const bytesRead = await connection.write(PROBE_FRAME)
     .then(() => connection.read(reply)).catch(() => null);

@@ -4,7 +4,12 @@ import { type Address, isLoopback, isUnspecified, unmapHost } from "../base/addr
 import { type Authenticator, RejectedError, remoteReason } from "./authenticator.ts";
 import { externalHosts, isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-import { identifyFromReply, identifyMpcommServer, probeServer } from "./server_probe.ts";
+import {
+  identifyFromReply,
+  identifyMpcommServer,
+  probeServer,
+  REPLYING_SERVER_TIMEOUT_MS,
+} from "./server_probe.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import {
   connectError,
@@ -261,10 +266,10 @@ async function diagnoseHandshake(
     authenticator.onRefusedBy(host, "foreign", isServer);
     return error;
   }
-  const reply = await probeServer((timeoutMs) =>
-    connect(hostname, port, AbortSignal.timeout(timeoutMs))
-  )
-    .catch(() => new Uint8Array());
+  const reply = await probeServer(
+    () => connect(hostname, port, AbortSignal.timeout(REPLYING_SERVER_TIMEOUT_MS)),
+    REPLYING_SERVER_TIMEOUT_MS,
+  ).catch(() => new Uint8Array());
   if (identifyMpcommServer(reply) !== null) {
     authenticator.onRefusedBy(host, "sealed", isServer);
     return new RejectedError(remoteReason("sealed")!);

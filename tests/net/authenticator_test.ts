@@ -3,12 +3,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { encodeFrame } from "../../src/codec/framing.ts";
 import { listMembers, ManagerUnavailableError } from "../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../src/manager/host/manager_server.ts";
 import { Authenticator, type ByteStream } from "../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { createGroupCipher } from "../../src/net/encrypted_stream.ts";
 import { identifyServer } from "../../src/net/identify_server.ts";
+import { PROBE_FRAME, SILENT_SERVER_TIMEOUT_MS } from "../../src/net/server_probe.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";
@@ -179,6 +181,26 @@ ioTest("a server that waits for a line break is named", async () => {
   await assert.rejects(listMembers(address, options), /No manager at .*, but an HTTP server/);
   server.close();
 });
+
+for (const secret of [7, null]) {
+  ioTest(`a server that is slow to answer the probe is named (secret ${secret})`, async () => {
+    const reason = "Field type must be one of register, reconnect";
+    const server = createServer((socket) => {
+      socket.on("error", () => {}).once("data", (data) => {
+        const isProbe = data.equals(PROBE_FRAME);
+        const reply = () => socket.end(encodeFrame({ type: "error", reason }));
+        setTimeout(reply, isProbe ? SILENT_SERVER_TIMEOUT_MS + 200 : 0);
+      });
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const address = { ...LOOPBACK, port: (server.address() as { port: number }).port };
+    await assert.rejects(
+      listMembers(address, newAuthenticator(secret)),
+      secret === null ? /No manager at .*, but a coordinator/ : /it has no secret/,
+    );
+    server.close();
+  });
+}
 
 ioTest("a closed server doesn't take the probe after a timeout for an open process", async () => {
   const { authenticator, lines } = newAuthenticator(7);

@@ -77,7 +77,7 @@ export async function sendManagerRequest(
     if (cause instanceof RejectedError) throw error;
     const unavailable = new ManagerUnavailableError(message, { cause });
     throw cause instanceof HandshakeTimeoutError
-      ? await explainWrongServer("manager", manager, unavailable)
+      ? await explainWrongServer("manager", manager, unavailable, { hasReplied: false })
       : unavailable;
   });
   const managerLabel = `The manager at ${describeAddress(manager)}`;
@@ -95,9 +95,12 @@ export async function sendManagerRequest(
     if (reply.type === "error") throw new Error(`${managerLabel} refused: ${reply.reason}`);
     return reply;
   } catch (error) {
-    throw signal?.aborted
-      ? error
-      : await explainWrongServer("manager", manager, error as Error, authenticator);
+    if (signal?.aborted) throw error;
+    const hasReplied = !(error instanceof ManagerUnavailableError);
+    throw await explainWrongServer("manager", manager, error as Error, {
+      authenticator,
+      hasReplied,
+    });
   } finally {
     signal?.removeEventListener("abort", cancel);
     connection.close();

@@ -237,7 +237,10 @@ export class CoordinatorClient {
   async #explainMismatch(error: Error): Promise<Error> {
     const [address, ...otherAddresses] = this.#selector.addresses;
     if (otherAddresses.length > 0 || error instanceof UnexpectedReplyError) return error;
-    return await explainWrongServer("coordinator", address!, error, this.#authenticator);
+    return await explainWrongServer("coordinator", address!, error, {
+      authenticator: this.#authenticator,
+      hasReplied: true,
+    });
   }
 }
 

@@ -43,7 +43,7 @@ export class RingClient implements LockProvider {
   static async connect(node: RingNodeAddress): Promise<RingClient> {
     const connection = await openConnection(node).catch(async (error: Error) => {
       if (!(error.cause instanceof HandshakeTimeoutError)) throw error;
-      throw await explainWrongServer(SERVER_KIND, node.address, error);
+      throw await explainWrongServer(SERVER_KIND, node.address, error, { hasReplied: false });
     });
     return new RingClient(connection, node);
   }
@@ -70,12 +70,12 @@ export class RingClient implements LockProvider {
       if (status !== null) return status;
       throw noReplyError(this.#connection, this.#nodeAddress);
     } catch (error) {
-      throw await explainWrongServer(
-        SERVER_KIND,
-        this.#nodeAddress.address,
-        error as Error,
-        this.#nodeAddress.authenticator,
-      );
+      const { address, authenticator } = this.#nodeAddress;
+      const hasReplied = !(error instanceof NoReplyError);
+      throw await explainWrongServer(SERVER_KIND, address, error as Error, {
+        authenticator,
+        hasReplied,
+      });
     }
   }
 
