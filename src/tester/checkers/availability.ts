@@ -13,6 +13,7 @@ import {
   type Request,
   type Rules,
   type RunRecord,
+  type WorkloadName,
 } from "../history/run_history.ts";
 import { createFinding, formatAt, inconclusiveFinding, type Property } from "./finding.ts";
 
@@ -29,6 +30,9 @@ const MIN_FAULT_FREE_FRACTION = 1 / 3;
 
 /** The error codes of a transaction that aborts: aborted, and conflict. */
 const ABORT_CODES: readonly unknown[] = [14, 30];
+
+/** The workloads whose solutions commonly elect a leader. */
+const LEADER_WORKLOADS: readonly WorkloadName[] = ["lin-kv", "txn-list-append", "txn-rw-register"];
 
 const FAULT_FREE: Property = {
   property: "availability",
@@ -96,21 +100,27 @@ export function checkAvailability(
  * Checks that every request of a run without faults succeeded. A request may lose a conflict, and a
  * node may fail until its first success, as it must while the first leader is elected.
  */
-export function checkFaultFreeAvailability(record: RunRecord): Finding {
+export function checkFaultFreeAvailability(record: RunRecord, workload: WorkloadName): Finding {
   const requests = record.requests.filter(({ isFinal }) => !isFinal);
   const successes = requests.filter(({ outcome }) => outcome === "ok");
   const readyAt = new Map(successes.toReversed().map(({ node, answeredAt }) => [node, answeredAt]));
   const allReadyAt = Math.max(...readyAt.values());
-  const conflicts = new Set(findConflicts(requests));
+  const conflicts = new Set(findConflicts(requests, record.delayMs ?? 0));
   const failures = requests.filter((request) =>
     request.outcome !== "ok" && !conflicts.has(request) &&
     request.requestedAt >= (readyAt.get(request.node) ?? allReadyAt)
   );
   const total = plural(requests.length, "request");
   if (failures.length > 0) {
+    const sentence = `${formatInteger(failures.length)} of ${total} failed without any fault; ` +
+      `first failure: ${describeOutcome(failures[0]!)}`;
+    if (LEADER_WORKLOADS.includes(workload) && isOneOutage(failures, successes)) {
+      const advice = "The nodes recovered, as after an election. Repeat the test, or pass the " +
+        "share that must succeed, as in --availability 90%";
+      return inconclusiveFinding(FAULT_FREE, sentence, advice);
+    }
     return createFinding(FAULT_FREE, {
-      sentence: `${formatInteger(failures.length)} of ${total} failed without any fault; first ` +
-        `failure: ${describeOutcome(failures[0]!)}`,
+      sentence,
       advice: "Does a node retry a request, or forward it to the leader? If requests may fail, " +
         "pass the share that must succeed, as in --availability 50%",
       requests: [failures[0]!],
@@ -127,15 +137,33 @@ export function checkFaultFreeAvailability(record: RunRecord): Finding {
   );
 }
 
-/** Yields the aborted transactions, and the answered requests that overlap another on their key. */
-function* findConflicts(requests: readonly Request[]): Generator<Request> {
+/** Whether each node's failures came in a row, and the node served again after them. */
+function isOneOutage(failures: readonly Request[], successes: readonly Request[]): boolean {
+  return Map.groupBy(failures, ({ node }) => node).entries().every(([node, own]) => {
+    const next = successes.find((each) =>
+      each.node === node && each.requestedAt > own[0]!.requestedAt
+    );
+    return next !== undefined && next.requestedAt > own.at(-1)!.requestedAt;
+  });
+}
+
+/**
+ * Yields the answered requests that overlap another on their key, and the aborted transactions that
+ * overlap any other. A transaction may hold its locks for a round trip after its answer.
+ */
+function* findConflicts(requests: readonly Request[], delayMs: Millis): Generator<Request> {
   const lastAnswered = new Map<unknown, Request>();
   for (const request of requests) {
     const { body: { type, key }, answer, requestedAt, answeredAt } = request;
-    if (type === "txn" && ABORT_CODES.includes(answer?.code)) yield request;
-    if (key === undefined || answer === null) continue;
+    const isTransaction = type === "txn";
+    if (answer === null || key === undefined && !isTransaction) continue;
     const other = lastAnswered.get(key);
-    if (other !== undefined && other.answeredAt >= requestedAt) yield* [other, request];
+    const lingerMs = isTransaction ? 2 * delayMs : 0;
+    if (other !== undefined && other.answeredAt + lingerMs >= requestedAt) {
+      yield* [other, request].filter((each) =>
+        !isTransaction || ABORT_CODES.includes(each.answer!.code)
+      );
+    }
     if (other === undefined || other.answeredAt < answeredAt) lastAnswered.set(key, request);
   }
 }

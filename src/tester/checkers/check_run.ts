@@ -158,7 +158,8 @@ function collectFindings(record: RunRecord, claims: Claims, rules: Rules): Findi
   // Another violation may be why requests failed, and then is the better explanation.
   const needsAll = share === null && rules === "mpcomm" && isFaultFree(record) &&
     ![availability, ...findings].some(isUnmet);
-  return [answers, needsAll ? checkFaultFreeAvailability(record) : availability, ...findings];
+  const served = needsAll ? checkFaultFreeAvailability(record, claims.workload) : availability;
+  return [answers, served, ...findings];
 }
 
 function requiredAvailability({ workload, availability }: Claims, rules: Rules): number | null {

@@ -247,11 +247,25 @@ Deno.test("without faults, a request may fail only in a conflict", () => {
   assert.equal(overlapping(1), "right");
   assert.match(overlapping(2), /^availability: 1 of 3/);
   const txn = { type: "txn", txn: [["r", 1, null]] };
-  const aborting = (code) =>
-    new Script().ask(0, txn, txn).ask(0, txn, code)
+  const aborting = (code, answeredAt) =>
+    new Script().ask(0, txn, txn).ask(1, txn, txn, { answeredAt }).ask(0, txn, code)
       .verdict("txn-rw-register", { availability: null });
-  assert.equal(aborting(30), "right");
-  assert.match(aborting(11), /^availability/);
+  assert.equal(aborting(30, 40), "right");
+  assert.match(aborting(11, 40), /^availability: 1 of 3/);
+  assert.match(aborting(30, 25), /^availability: 1 of 3/);
+});
+
+Deno.test("without faults, only one outage that ends may be an election", () => {
+  const verdictOf = (answers) => {
+    const script = new Script();
+    for (const answer of answers) {
+      script.ask(0, { type: "write", key: 1, value: 1 }, answer === "+" ? {} : 11);
+    }
+    return script.check("lin-kv", { availability: null }).verdict;
+  };
+  assert.equal(verdictOf("++--++"), "inconclusive");
+  assert.equal(verdictOf("+-+-++"), "wrong");
+  assert.equal(verdictOf("++++--"), "wrong");
 });
 
 Deno.test("a set's later checks see late answers and late refusals", () => {
