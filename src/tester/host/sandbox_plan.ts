@@ -67,11 +67,12 @@ export function planSandbox(
     .filter(({ path, links }) => path !== "/" && !links.some(([link]) => isBelow(link, visible)));
   const system = resolveExisting(SYSTEM_FOLDERS);
   // Of two rules for one path, the later one counts.
-  const rules = new Map([
+  const rules = new Map<string, boolean>([
     ...toolchains.map(({ path }) => [path, true] as const),
     ...emptyFolders.map((path) => [path, false] as const),
     ...visible.map((path) => [path, true] as const),
-    ...[...hidden, runFolder].map((path) => [path, false] as const),
+    ...hidden.map((path) => [path, false] as const),
+    [runFolder, false],
     ...system.map(({ path }) => [path, true] as const),
   ]);
   const view = { rules, runFolder };

@@ -26,7 +26,8 @@ import type { Diagnostic } from "../replies.ts";
 import type { NodeError } from "../run_record.ts";
 import type { Instance, Readiness } from "./scenario.ts";
 import type { ScriptRecord, Step } from "./script.ts";
-import { type ScriptedPrograms, type ScriptRules, ScriptRun } from "./script_run.ts";
+import { ScriptRun } from "./script_run.ts";
+import type { ScriptedPrograms, ScriptRules } from "./scripted_programs.ts";
 import type { Ending, ProgramRecord, ProgramState } from "./socket_record.ts";
 
 export interface RunRules extends ScriptRules {
