@@ -12,7 +12,7 @@ import { WakeUpTimer } from "../../../os/wake_up_timer.ts";
 import type { RunRecord } from "../../protocol/run_record.ts";
 import type { NetworkRecord } from "../../protocol/sockets/network_record.ts";
 import { type Instance, instantiate, type Scenario } from "../../protocol/sockets/scenario.ts";
-import type { Step } from "../../protocol/sockets/script.ts";
+import type { NetworkRequest, Step } from "../../protocol/sockets/script.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
 import { type EntryCount, type RunRules, SocketRun } from "../../protocol/sockets/socket_run.ts";
 import { Reaper } from "../reaper.ts";
@@ -122,6 +122,7 @@ class SocketRunHost {
   readonly #processes: SocketProcess[] = [];
   readonly #finished = Promise.withResolvers<void>();
   #isClosing = false;
+  #pendingRequests = 0;
   #packetCount = 0;
   #lastPacketAt: Millis | null = null;
   #lastOutputAt: Millis | null = null;
@@ -135,7 +136,8 @@ class SocketRunHost {
       spawn: (id) => this.#spawn(id),
       control: (id, action) => this.#processes[id]!.control(action),
       startClock: () => network.startClock(settings.plan.cuts).catch(this.#finished.reject),
-      request: (request) => network.request(request).catch(this.#finished.reject),
+      request: (request) => this.#request(request).catch(this.#finished.reject),
+      hasPendingRequests: () => this.#pendingRequests > 0,
       sightings: network.sightings,
       stdoutTail: (id) => this.#processes[id]!.stdoutTail,
       stderrTail: (id) => this.#processes[id]!.stderrTail,
@@ -207,6 +209,12 @@ class SocketRunHost {
     } catch (error) {
       this.#finished.reject(error);
     }
+  }
+
+  async #request(request: NetworkRequest): Promise<void> {
+    this.#pendingRequests++;
+    await this.#resources.network.request(request);
+    this.#step(() => this.#pendingRequests--);
   }
 
   /** Asks the kernel instead of the switch, which doesn't see the packets within a host. */

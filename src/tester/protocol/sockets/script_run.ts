@@ -8,7 +8,7 @@
 
 import { briefJson } from "../../../base/json_text.ts";
 import type { Millis } from "../../../base/process.ts";
-import type { CheckOutcome, CheckStep, Step, TypedLine, TypeStep } from "./script.ts";
+import type { CheckOutcome, CheckStep, DelayStep, Step, TypedLine, TypeStep } from "./script.ts";
 import { ScriptChecks, WATCH_SHARE } from "./script_checks.ts";
 import { ScriptTimer, type Waiting } from "./script_timer.ts";
 import type { ScriptedPrograms, ScriptRules } from "./scripted_programs.ts";
@@ -30,6 +30,8 @@ export class ScriptRun {
   readonly #programs: ScriptedPrograms;
   readonly #timer: ScriptTimer;
   readonly #checks: ScriptChecks;
+  /** The steps that `prepare` performs. */
+  readonly #initialDelays: readonly DelayStep[];
   readonly #remainingSteps: Waiting;
   /** The programs that have read a line. */
   readonly #readers = new Set<number>();
@@ -39,11 +41,17 @@ export class ScriptRun {
     this.#programs = programs;
     this.#timer = new ScriptTimer(rules, programs);
     this.#checks = new ScriptChecks(rules, programs, this.#timer, this.typed);
+    this.#initialDelays = listInitialDelays(steps);
     this.#remainingSteps = this.#perform(steps);
   }
 
   get outcomes(): CheckOutcome[] {
     return this.#checks.outcomes;
+  }
+
+  /** Call it before the last role starts, whose programs may send before the first `tick`. */
+  prepare(): void {
+    for (const step of this.#initialDelays) this.#setDelay(step);
   }
 
   tick(now: Millis): void {
@@ -54,9 +62,7 @@ export class ScriptRun {
   }
 
   *#perform(steps: readonly Step[]): Waiting {
-    // Programs that start by themselves must meet a delay at once.
-    const isUrgent = steps[0]?.kind === "delay" && steps.every(({ kind }) => kind !== "type");
-    if (!isUrgent) yield* this.#timer.settle();
+    if (this.#initialDelays.length === 0) yield* this.#timer.settle();
     this.#timer.expectedSince = this.#timer.now;
     for (const [index, step] of steps.entries()) {
       switch (step.kind) {
@@ -75,13 +81,8 @@ export class ScriptRun {
           for (const program of step.programs) this.#programs.stop(program);
           break;
         case "delay":
-          this.#timer.extraDelayMs = step.delayMs;
           this.mayGiveUp ||= hasOnlyLenientChecks(steps.slice(index));
-          this.#programs.request({
-            ...step,
-            from: step.from.map(this.#programs.machineOf),
-            to: step.to.map(this.#programs.machineOf),
-          });
+          if (index >= this.#initialDelays.length) this.#setDelay(step);
           break;
         case "check":
           yield* this.#checks.perform(step, index, steps[index + 1]);
@@ -96,7 +97,15 @@ export class ScriptRun {
     this.unread = findUnread();
   }
 
+  #setDelay(step: DelayStep): void {
+    const { machineOf } = this.#programs;
+    this.#timer.extraDelayMs = step.delayMs;
+    this.#programs.request({ ...step, from: step.from.map(machineOf), to: step.to.map(machineOf) });
+  }
+
   *#type({ lines, awaitsQuiet, mayExit }: TypeStep, step: number, checks: CheckStep[]): Waiting {
+    // The line's packets must not reach the switch before a delay that was set for them.
+    yield* this.#timer.until(() => !this.#programs.hasPendingRequests(), Infinity);
     const isWatched = checks[0]?.grows === "once";
     // On a busy machine, a line may have had its effect by the time that the check begins.
     const watchers = checks.filter(({ grows }, i) => grows === "alike" || isWatched && i === 0);
@@ -131,6 +140,17 @@ export class ScriptRun {
     yield* this.#timer.until(hasReacted, this.#timer.now + MAX_REACTION_MS);
     yield* this.#timer.settle();
   }
+}
+
+/** Without typed lines, programs start by themselves, and must meet the first delays at once. */
+function listInitialDelays(steps: readonly Step[]): DelayStep[] {
+  if (steps.some(({ kind }) => kind === "type")) return [];
+  const delays: DelayStep[] = [];
+  for (const step of steps) {
+    if (step.kind !== "delay") break;
+    delays.push(step);
+  }
+  return delays;
 }
 
 function hasOnlyLenientChecks(steps: readonly Step[]): boolean {

@@ -45,6 +45,8 @@ export interface ScriptedPrograms {
   /** The number of the first host with its address, for which its packets count. */
   machineOf(program: number): number;
   request(request: NetworkRequest): void;
+  /** Whether some request is still on its way to the switch. */
+  hasPendingRequests(): boolean;
   /** The packets that had a watched word. The list grows. */
   readonly sightings: readonly Sighting[];
 }

@@ -63,6 +63,7 @@ export interface SocketRunOutbox extends
     | "countPackets"
     | "isAnyRunnable"
     | "request"
+    | "hasPendingRequests"
     | "sightings"
   > {
   /** Spawns a process that waits for the action `start`, so that all copies start together. */
@@ -233,12 +234,7 @@ export class SocketRun {
 
   handleSpawned(id: number): void {
     this.#programs[id]!.isSpawned = true;
-    if (this.#ending !== null || !this.#starting.every(({ isSpawned }) => isSpawned)) return;
-    for (const program of this.#starting) {
-      program.state = "running";
-      program.isReady = program.ready.kind === "start";
-      this.#outbox.control(program.id, "start");
-    }
+    if (this.#ending === null) this.#startSpawned();
   }
 
   /** Handles a program's ready text or port. */
@@ -290,6 +286,7 @@ export class SocketRun {
   tick(now: Millis): void {
     if (this.#ending !== null) return;
     this.#now = now;
+    this.#startSpawned();
     this.#advanceRoles();
     while (this.#schedule.nextDueAt <= now) this.#schedule.pop()!();
     if (this.#clockStartedAt !== null) this.#script?.tick(now);
@@ -383,8 +380,20 @@ export class SocketRun {
 
   #spawnRole(role: number): void {
     const programs = this.#starting = this.#programs.filter((program) => program.role === role);
+    if (role === this.#programs.at(-1)!.role) this.#script?.prepare();
     for (const { id } of programs) this.#outbox.spawn(id);
     this.#schedule.push(this.#now + this.#rules.readyTimeoutMs, () => this.#checkReady(programs));
+  }
+
+  /** Starts a role's copies together, once the network has the script's first delays. */
+  #startSpawned(): void {
+    const isWaiting = ({ isSpawned, state }: Program) => isSpawned && state === "unstarted";
+    if (!this.#starting.every(isWaiting) || this.#outbox.hasPendingRequests()) return;
+    for (const program of this.#starting) {
+      program.state = "running";
+      program.isReady = program.ready.kind === "start";
+      this.#outbox.control(program.id, "start");
+    }
   }
 
   #checkReady(programs: readonly Program[]): void {

@@ -310,13 +310,25 @@ Deno.test("a line with an interval is typed as soon as the words before it are t
   assert.equal(typedAfter("has", {}), 1550);
 });
 
-Deno.test("a script's first delay begins at once, for the hosts that it names", () => {
+Deno.test("a script's first delay begins before the programs, for the hosts that it names", () => {
   const { until, actions } = scene([{ host: "p1", to: "p0", delay: "2s" }]);
   until(100);
-  assert.equal(actions.at(-1), '0 {"kind":"delay","from":[1],"to":[0],"delayMs":2000}');
+  assert.equal(actions[0], '0 {"kind":"delay","from":[1],"to":[0],"delayMs":2000}');
   const typing = scene([{ host: "p", delay: "2s" }, ...TWO_LINES]);
   typing.until();
   assert.equal(typing.typed()[0], "550 type 0 a");
+});
+
+Deno.test("neither a start nor a typed line overtakes a delay on its way to the switch", () => {
+  const starting = virtualRun({
+    roles: [PEERS, { name: "server", command: "s" }],
+    script: [{ host: "server", delay: "2s" }],
+  });
+  starting.until(300, (now) => starting.programs.hasPendingRequests = now < 300);
+  assert.match(starting.actions.join(), /200 \{"kind":"delay".*,300 start 2/);
+  const typing = scene([{ host: "p0", delay: "2s" }, { host: "p0", type: "a" }]);
+  typing.until(Infinity, (now) => typing.programs.hasPendingRequests = now > 500 && now < 900);
+  assert.deepEqual(typing.typed(), ["900 type 0 a"]);
 });
 
 Deno.test("with mayLack, only the order of the words that have arrived counts", () => {

@@ -26,6 +26,7 @@ export function virtualRun(file, rules = {}, roleCommands?) {
     packets: 0,
     sightings: [] as { host: number; count: number }[],
     isRunnable: false,
+    hasPendingRequests: false,
     onLine(_id: number, _line: string) {},
   };
   let now = 0;
@@ -45,6 +46,7 @@ export function virtualRun(file, rules = {}, roleCommands?) {
     control: (id, action) => actions.push(`${now} ${action} ${id}`),
     startClock: () => actions.push(`${now} clock`),
     request: (request) => actions.push(`${now} ${JSON.stringify(request)}`),
+    hasPendingRequests: () => programs.hasPendingRequests,
     sightings: programs.sightings,
     stdoutTail: () => "",
     stderrTail: (id) => programs.stderr[id],
