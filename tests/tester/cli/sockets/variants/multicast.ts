@@ -43,6 +43,7 @@ export const MULTICAST: Assignment = {
     },
     "no-log-file": { inconclusive: /none wrote to its log file/ },
     "no-ordering sorts-at-the-end": { unchecked: /sorted at the end/ },
+    "lamport never-merges handshake": { unchecked: /clocks are merged/ },
     "never-registers": { inconclusive: /all peers have called the manager/ },
   },
 };
