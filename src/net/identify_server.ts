@@ -5,12 +5,7 @@
 
 import type { Address } from "../base/address.ts";
 import type { Authenticator } from "./authenticator.ts";
-import {
-  identifyFromReply,
-  probeServer,
-  REPLYING_SERVER_TIMEOUT_MS,
-  SILENT_SERVER_TIMEOUT_MS,
-} from "./server_probe.ts";
+import { identifyFromReply, probeServer } from "./server_probe.ts";
 import { openTcp } from "./tcp_client.ts";
 import {
   airPlayHint,
@@ -18,6 +13,12 @@ import {
   HandshakeTimeoutError,
   WrongServerError,
 } from "./tcp_errors.ts";
+
+/** The timeout for a server that may never reply. */
+export const SILENT_SERVER_TIMEOUT_MS = 1000;
+
+/** The timeout for a server that has just replied to something else, and may merely be busy. */
+const REPLYING_SERVER_TIMEOUT_MS = 5000;
 
 /**
  * Returns an error that names the server found instead of `expectedKind`, such as "manager".
@@ -50,12 +51,9 @@ export async function identifyServer(
   authenticator?: Authenticator,
   timeoutMs = SILENT_SERVER_TIMEOUT_MS,
 ): Promise<string | null> {
-  return await probeServer(
-    () => openTcp("server", address, { timeoutMs, authenticator }),
-    timeoutMs,
-  )
-    .then(
-      identifyFromReply,
-      ({ cause }) => cause instanceof WrongServerError ? cause.message : null,
-    );
+  return await openTcp("server", address, { timeoutMs, authenticator }).then(
+    async (connection) =>
+      identifyFromReply(await probeServer(connection, AbortSignal.timeout(timeoutMs))),
+    ({ cause }) => cause instanceof WrongServerError ? cause.message : null,
+  );
 }

@@ -7,12 +7,6 @@ import { encodeFrame, FrameReader } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
 import { type ByteStream, remoteReason } from "./authenticator.ts";
 
-/** The timeout for a server that may never reply. */
-export const SILENT_SERVER_TIMEOUT_MS = 1000;
-
-/** The timeout for a server that has just replied to something else, and may merely be busy. */
-export const REPLYING_SERVER_TIMEOUT_MS = 5000;
-
 /** Its length is a line break, so that servers of text protocols reply too. */
 export const PROBE_FRAME: Uint8Array = encodeFrame({ type: "who" });
 
@@ -31,19 +25,16 @@ const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
   "gossip": "a gossip node",
 };
 
-/**
- * Sends the probe over a new connection, and returns the reply, which is empty if there is none.
- *
- * @param timeoutMs How long to wait for the reply.
- * @throws {Error} from `connect`.
- */
+/** Sends the probe and closes the connection. Returns the reply, which is empty if there is none. */
 export async function probeServer(
-  connect: () => Promise<ByteStream>,
-  timeoutMs: number,
+  connection: ByteStream,
+  signal: AbortSignal,
 ): Promise<Uint8Array> {
   using cleanup = new DisposableStack();
-  const connection = cleanup.use(await connect());
-  cleanup.adopt(setTimeout(() => cleanup.dispose(), timeoutMs), clearTimeout);
+  cleanup.use(connection);
+  const abort = (): void => cleanup.dispose();
+  signal.addEventListener("abort", abort);
+  cleanup.defer(() => signal.removeEventListener("abort", abort));
   const reply = new Uint8Array(1024);
   const bytesRead = await connection.write(PROBE_FRAME)
     .then(() => connection.read(reply)).catch(() => null);

@@ -4,12 +4,7 @@ import { type Address, isLoopback, isUnspecified, unmapHost } from "../base/addr
 import { type Authenticator, RejectedError, remoteReason } from "./authenticator.ts";
 import { externalHosts, isOwnHost, OWN_HOST_VARIABLE } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-import {
-  identifyFromReply,
-  identifyMpcommServer,
-  probeServer,
-  REPLYING_SERVER_TIMEOUT_MS,
-} from "./server_probe.ts";
+import { identifyFromReply, identifyMpcommServer, probeServer } from "./server_probe.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import {
   connectError,
@@ -108,7 +103,7 @@ export async function openTcp(
     return await handshake(conn, authenticator, signal).catch(async (error) => {
       throw signal.aborted
         ? new HandshakeTimeoutError(`it sent nothing for ${timeoutMs} ms`)
-        : await diagnoseHandshake(error, conn.remoteAddr, authenticator, peerIsServer);
+        : await diagnoseHandshake(error, conn.remoteAddr, authenticator, peerIsServer, signal);
     });
   } catch (error) {
     const isTimeout = timeout.signal.aborted && !(error instanceof NoHandshakeError);
@@ -260,16 +255,15 @@ async function diagnoseHandshake(
   { hostname, port }: Deno.NetAddr,
   authenticator: Authenticator,
   isServer: boolean | undefined,
+  signal: AbortSignal,
 ): Promise<Error> {
   const host = unmapHost(hostname);
   if (error instanceof RejectedError) {
     authenticator.onRefusedBy(host, "foreign", isServer);
     return error;
   }
-  const reply = await probeServer(
-    () => connect(hostname, port, AbortSignal.timeout(REPLYING_SERVER_TIMEOUT_MS)),
-    REPLYING_SERVER_TIMEOUT_MS,
-  ).catch(() => new Uint8Array());
+  const reply = await connect(hostname, port, signal)
+    .then((connection) => probeServer(connection, signal), () => new Uint8Array());
   if (identifyMpcommServer(reply) !== null) {
     authenticator.onRefusedBy(host, "sealed", isServer);
     return new RejectedError(remoteReason("sealed")!);
