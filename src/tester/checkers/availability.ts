@@ -34,6 +34,12 @@ const ABORT_CODES: readonly unknown[] = [14, 30];
 /** The workloads whose solutions commonly elect a leader. */
 const LEADER_WORKLOADS: readonly WorkloadName[] = ["lin-kv", "txn-list-append", "txn-rw-register"];
 
+/** A longer outage isn't taken for an election. */
+const MAX_ELECTION_MS = 5000;
+
+/** A transaction may hold its locks for this time and a round trip after its answer. */
+const UNLOCK_MS = 20;
+
 const FAULT_FREE: Property = {
   property: "availability",
   description: "Without faults, every request succeeds once its node has started to serve",
@@ -137,19 +143,19 @@ export function checkFaultFreeAvailability(record: RunRecord, workload: Workload
   );
 }
 
-/** Whether each node's failures came in a row, and the node served again after them. */
+/** Whether the failures are close together, and each node's are in a row and followed by a success. */
 function isOneOutage(failures: readonly Request[], successes: readonly Request[]): boolean {
+  if (failures.at(-1)!.requestedAt - failures[0]!.requestedAt > MAX_ELECTION_MS) return false;
   return Map.groupBy(failures, ({ node }) => node).entries().every(([node, own]) => {
-    const next = successes.find((each) =>
-      each.node === node && each.requestedAt > own[0]!.requestedAt
-    );
-    return next !== undefined && next.requestedAt > own.at(-1)!.requestedAt;
+    const [startAt, endAt] = [own[0]!.requestedAt, own.at(-1)!.requestedAt];
+    const later = successes.filter((each) => each.node === node && each.requestedAt > startAt);
+    return later.length > 0 && later.every(({ answeredAt }) => answeredAt > endAt);
   });
 }
 
 /**
  * Yields the answered requests that overlap another on their key, and the aborted transactions that
- * overlap any other. A transaction may hold its locks for a round trip after its answer.
+ * overlap any other.
  */
 function* findConflicts(requests: readonly Request[], delayMs: Millis): Generator<Request> {
   const lastAnswered = new Map<unknown, Request>();
@@ -158,7 +164,7 @@ function* findConflicts(requests: readonly Request[], delayMs: Millis): Generato
     const isTransaction = type === "txn";
     if (answer === null || key === undefined && !isTransaction) continue;
     const other = lastAnswered.get(key);
-    const lingerMs = isTransaction ? 2 * delayMs : 0;
+    const lingerMs = isTransaction ? UNLOCK_MS + 2 * delayMs : 0;
     if (other !== undefined && other.answeredAt + lingerMs >= requestedAt) {
       yield* [other, request].filter((each) =>
         !isTransaction || ABORT_CODES.includes(each.answer!.code)

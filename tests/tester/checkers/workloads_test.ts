@@ -247,25 +247,32 @@ Deno.test("without faults, a request may fail only in a conflict", () => {
   assert.equal(overlapping(1), "right");
   assert.match(overlapping(2), /^availability: 1 of 3/);
   const txn = { type: "txn", txn: [["r", 1, null]] };
-  const aborting = (code, answeredAt) =>
-    new Script().ask(0, txn, txn).ask(1, txn, txn, { answeredAt }).ask(0, txn, code)
+  // The first transaction is answered at 15 ms.
+  const aborting = (code, requestedAt) =>
+    new Script().ask(0, txn, txn).ask(0, txn, code, { requestedAt, answeredAt: requestedAt + 1 })
       .verdict("txn-rw-register", { availability: null });
-  assert.equal(aborting(30, 40), "right");
-  assert.match(aborting(11, 40), /^availability: 1 of 3/);
-  assert.match(aborting(30, 25), /^availability: 1 of 3/);
+  assert.equal(aborting(30, 20), "right");
+  assert.match(aborting(11, 20), /^availability: 1 of 2/);
+  assert.match(aborting(30, 100), /^availability: 1 of 2/);
 });
 
-Deno.test("without faults, only one outage that ends may be an election", () => {
-  const verdictOf = (answers) => {
+Deno.test("without faults, only one short outage that ends may be an election", () => {
+  // Each letter is a request: one that succeeds, is refused, or is queued and succeeds late.
+  const verdictOf = (...outcomesByNode) => {
     const script = new Script();
-    for (const answer of answers) {
-      script.ask(0, { type: "write", key: 1, value: 1 }, answer === "+" ? {} : 11);
+    for (const [node, outcomes] of outcomesByNode.entries()) {
+      for (const [key, outcome] of [...outcomes].entries()) {
+        const more = outcome === "q" ? { answeredAt: 1000 } : {};
+        script.ask(node, { type: "write", key, value: 1 }, outcome === "r" ? 11 : {}, more);
+      }
     }
     return script.check("lin-kv", { availability: null }).verdict;
   };
-  assert.equal(verdictOf("++--++"), "inconclusive");
-  assert.equal(verdictOf("+-+-++"), "wrong");
-  assert.equal(verdictOf("++++--"), "wrong");
+  assert.equal(verdictOf("ssrrss", "srs"), "inconclusive");
+  assert.equal(verdictOf("ssrqrs"), "inconclusive");
+  assert.equal(verdictOf("srsrss"), "wrong");
+  assert.equal(verdictOf("ssssrr"), "wrong");
+  assert.equal(verdictOf("sr" + "s".repeat(600), "srs"), "wrong");
 });
 
 Deno.test("a set's later checks see late answers and late refusals", () => {
