@@ -4,7 +4,16 @@ import { briefJson } from "../../../base/json_text.ts";
 import type { Millis } from "../../../base/process.ts";
 import { hasException } from "../crash_output.ts";
 import type { Diagnostic } from "../replies.ts";
-import { type CheckOutcome, type CheckStep, findMismatches, isDoubled, type Mismatch, type ProgramText, type Step, type TypedLine } from "./script.ts";
+import {
+  type CheckOutcome,
+  type CheckStep,
+  findMismatches,
+  isDoubled,
+  type Mismatch,
+  type ProgramText,
+  type Step,
+  type TypedLine,
+} from "./script.ts";
 import type { ScriptTimer, Waiting } from "./script_timer.ts";
 import type { ScriptedPrograms, ScriptRules } from "./scripted_programs.ts";
 import { MAX_REPEATS } from "./word_watch.ts";
@@ -44,7 +53,12 @@ export class ScriptChecks {
   readonly #failedChecks = new Set<string>();
 
   /** @param typed The lines that the script has typed. The list grows. */
-  constructor(rules: ScriptRules, programs: ScriptedPrograms, timer: ScriptTimer, typed: readonly TypedLine[]) {
+  constructor(
+    rules: ScriptRules,
+    programs: ScriptedPrograms,
+    timer: ScriptTimer,
+    typed: readonly TypedLine[],
+  ) {
     this.#rules = rules;
     this.#programs = programs;
     this.#timer = timer;
@@ -128,7 +142,8 @@ export class ScriptChecks {
 
   /** If the typed lines haven't set anything in motion, later steps would only wait in vain. */
   #diagnoseSilence(mismatches: readonly Mismatch[]): Diagnostic | null {
-    const isSilent = this.#timer.packetCount === 0 && this.#typed.length > 0 && this.outcomes.length === 0;
+    const isSilent = this.#timer.packetCount === 0 && this.#typed.length > 0 &&
+      this.outcomes.length === 0;
     if (!isSilent || !mismatches.some(({ kind }) => kind === "stalled")) return null;
     return {
       sentence: `and the others sent no packet after ${briefJson(this.#typed.at(-1)!.text)}`,
@@ -150,7 +165,10 @@ export class ScriptChecks {
       closedPort === null
         ? !this.#programs.isPortUsed(program, usedPort!)
         : this.#programs.isPortOpen(program, closedPort);
-    yield* this.#timer.until(() => !programs.some(isWrong), this.#timer.expectedSince + this.#rules.timeoutMs);
+    yield* this.#timer.until(
+      () => !programs.some(isWrong),
+      this.#timer.expectedSince + this.#rules.timeoutMs,
+    );
     const kind = closedPort === null ? "unused" : "open";
     return programs.filter(isWrong).map((program) => ({ program, text: "", kind, words: [] }));
   }
@@ -203,7 +221,10 @@ export class ScriptChecks {
     const before = this.#read(check);
     const findStalled = (): ProgramText[] =>
       this.#read(check).filter(({ text }, i) => text.length <= before[i]!.text.length);
-    yield* this.#timer.until(() => findStalled().length === 0, this.#timer.now + this.#rules.timeoutMs);
+    yield* this.#timer.until(
+      () => findStalled().length === 0,
+      this.#timer.now + this.#rules.timeoutMs,
+    );
     return findStalled().map((each) => ({ ...each, kind: "stalled", words: [] }));
   }
 
@@ -239,7 +260,9 @@ export class ScriptChecks {
     for (;;) {
       const before = this.#read(check);
       const findGrown = (): ProgramText[] => this.#findGrown(check, before);
-      if (!(yield* this.#timer.until(() => findGrown().length > 0, this.#timer.now + pauseMs))) return [];
+      if (!(yield* this.#timer.until(() => findGrown().length > 0, this.#timer.now + pauseMs))) {
+        return [];
+      }
       if (this.#timer.now <= lastGrowthAllowedAt) continue;
       return findGrown().map((each) => ({ ...each, kind: "growing", words: [] }));
     }

@@ -120,7 +120,10 @@ export class ScriptRun {
     const typedAt = this.#timer.now;
     const waitMs = starting.length > 0 ? this.#rules.readyTimeoutMs : timeoutMs;
     for (const { program, text } of lines) this.#programs.type(program, text);
-    yield* this.#timer.until(() => awaited.every((id) => hasRead(id) || hasExited(id)), typedAt + waitMs);
+    yield* this.#timer.until(
+      () => awaited.every((id) => hasRead(id) || hasExited(id)),
+      typedAt + waitMs,
+    );
     for (const { program, text } of lines.filter(({ program }) => !this.#checks.hasLeft(program))) {
       const wasRead = hasRead(program);
       const line = { program, text, step, at: typedAt };
@@ -133,7 +136,9 @@ export class ScriptRun {
         advice: "Does it take commands on stdin? If the program is just slow, increase --timeout",
       });
     }
-    for (const program of mayExit ? programs.filter(hasRead) : []) this.#checks.leavers.add(program);
+    for (const program of mayExit ? programs.filter(hasRead) : []) {
+      this.#checks.leavers.add(program);
+    }
     this.#timer.expectedSince = this.#timer.now;
     if (!awaitsQuiet) return;
     const hasReacted = (): boolean => this.#timer.lastPacketAt > typedAt || !programs.some(hasRead);
