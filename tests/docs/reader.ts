@@ -117,7 +117,7 @@ export class Reader implements AsyncDisposable {
     const run: Run = { line, session };
     this.#serving.push(run);
     await session.follow(transcript);
-    if (isServing(command)) await session.starts();
+    if (isServing(command)) await session.listens();
     else await this.#waitFor(run);
   }
 

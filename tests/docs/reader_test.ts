@@ -18,11 +18,14 @@ const ignore = Deno.build.os === "windows";
  */
 const PROGRAM = `#!/bin/sh
 case $* in
-  manager) echo ready && exec sleep 600 ;;
+  manager) echo "Group manager at 0.0.0.0:5678" && exec sleep 600 ;;
+  tokenring*) printf 'Using machines.txt\\nMetrics at http://127.0.0.1:9464/metrics\\n'
+    sleep 0.5 && echo bound > state && echo "$2 at 127.0.0.1:7001" && exec sleep 600 ;;
   "manager list") echo "No process is registered" ;;
-  chat*) echo "$2 joined at 12:00:00" && while read -r line; do
+  chat*) echo "$2 at 127.0.0.1:7001" && echo "$2 joined at 12:00:00" && while read -r line; do
     [ "$line" != /quit ] && echo "$2: $line" || exit 0; done ;;
-  gossip*) [ -t 0 ] && echo "How many nodes to add?" || echo "No question"; exec sleep 600 ;;
+  gossip*) [ -t 0 ] && echo "How many nodes to add?" || echo "No question"
+    echo "$2 at 127.0.0.1:7001" && exec sleep 600 ;;
   participant*) echo registered && sleep 0.5 && echo gone > state ;;
   *) echo "mpcomm: $* is not an address" >&2 && exit 1 ;;
 esac
@@ -67,6 +70,10 @@ testWith("a POSIX shell")(
     await read("mpcomm participant --exec 'register; quit'\ncat state", "registered\ngone");
   },
 );
+
+testWith("a POSIX shell")("a server listens before the next line is typed", async () => {
+  await read("mpcomm tokenring ada\ncat state", "bound");
+});
 
 for (
   const [what, commands, output, complaint] of [

@@ -5,6 +5,9 @@ import { quoteForShell } from "../app/cli/program_folder.ts";
 import { Program } from "../cli/processes.ts";
 import { countLines, type TranscriptLine } from "./transcript.ts";
 
+/** A line with an address. Notices, and the URL of the metrics, may precede a server's start. */
+const LISTENING = /(?<!http:\/\/)\b\d+\.\d+\.\d+\.\d+:\d+/;
+
 /** Where command lines run. */
 export interface Place {
   /** The folder in which they run. */
@@ -46,14 +49,15 @@ export class Session extends Program {
     const times = countLines(this.#shown, line, this.#command);
     const isPrinted = (output: string) => countLines(output, line, this.#command) >= times;
     await this.prints((output) => isPrinted(output) || this.hasEnded).catch((cause) => {
-      throw new Error(`not printed: ${line}`, { cause });
+      const lastLines = JSON.stringify(this.stdout.trimEnd().split("\n").slice(-3));
+      throw new Error(`not printed: ${line}; the last lines are ${lastLines}`, { cause });
     });
     assert.ok(isPrinted(this.stdout), `not printed: ${line}\nprinted:\n${this.stdout}`);
   }
 
-  /** Resolves when it has printed something, or has ended. */
-  async starts(): Promise<void> {
-    await this.prints((output) => output !== "" || this.hasEnded);
+  /** Resolves when it has printed the address at which it listens, or has ended. */
+  async listens(): Promise<void> {
+    await this.prints((output) => LISTENING.test(output) || this.hasEnded);
   }
 
   /** Presses Ctrl-C; nothing happens if it has ended. */
