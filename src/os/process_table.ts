@@ -7,6 +7,7 @@
 import { libc } from "./libc.ts";
 import { tryToRead } from "./open_files.ts";
 import { programOutput } from "./subprocess.ts";
+import { findErrno } from "./transient_error.ts";
 
 export interface ProcessRow {
   readonly pid: number;
@@ -30,6 +31,13 @@ export const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss="
 
 /** The maximum number of /proc files to open concurrently. */
 const MAX_CONCURRENT_READS = 32;
+
+const ABSENT_PROCESS_ERRNOS: ReadonlySet<unknown> = new Set([
+  "EACCES",
+  "ENOENT",
+  "EPERM",
+  "os error 3", // ESRCH, for which Deno has no name: it exited after its file was opened.
+]);
 
 /**
  * Matches a line of /proc/PID/stat: pid (name) state ppid pgrp session tty tpgid, 15 more fields,
@@ -119,8 +127,7 @@ async function readStat(pid: number): Promise<string> {
   try {
     return await Deno.readTextFile(`/proc/${pid}/stat`);
   } catch (error) {
-    const { code = "" } = error as { readonly code?: string };
-    if (["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(code)) return "";
+    if (ABSENT_PROCESS_ERRNOS.has(findErrno(error as Error))) return "";
     throw error;
   }
 }

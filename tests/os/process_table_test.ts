@@ -40,6 +40,23 @@ testWith("POSIX signals")(
   },
 );
 
+testWith("Linux")("a process that exits while its file is being read is left out", async () => {
+  await using child = new Deno.Command("cat", { stdin: "piped" }).spawn();
+  const { readTextFile } = Deno;
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => Deno.readTextFile = readTextFile);
+  Deno.readTextFile = async (path) => {
+    if (path !== `/proc/${child.pid}/stat`) return await readTextFile(path);
+    using file = Deno.openSync(path);
+    await child.stdin.close();
+    await child.status;
+    return `${await file.read(new Uint8Array(1))}`;
+  };
+  const table = await listProcesses();
+  assert.ok(table.has(Deno.pid));
+  assert.ok(!table.has(child.pid));
+});
+
 testWith("Linux")("a known process is left out of the list, unless its PID was reused", () => {
   const own = listOtherProcesses(new Map())!.get(Deno.pid)!;
   assert.ok(own.residentBytes > 2 ** 20);
