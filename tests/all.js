@@ -111,6 +111,7 @@ import "./coordinator/host/replication/stream_config_test.ts";
 import "./coordinator/host/sqlite/row_checksum_test.ts";
 import "./coordinator/host/sqlite/sqlite_file_test.ts";
 import "./coordinator/host/sqlite/sqlite_message_log_test.ts";
+import "./coordinator/host/sqlite/sqlite_reserve_test.ts";
 import "./coordinator/host/sqlite/store_marker_test.ts";
 import "./docs/chat_md_test.ts";
 import "./docs/commands_test.ts";

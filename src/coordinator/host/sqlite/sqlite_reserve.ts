@@ -10,6 +10,7 @@
 import { statSync } from "node:fs";
 import { OWNER_ONLY } from "../../../os/file_modes.ts";
 import { describeFileError } from "../../../os/files.ts";
+import { findErrno } from "../../../os/transient_error.ts";
 import { DISK_FULL_REASON } from "./sqlite_errors.ts";
 
 /**
@@ -26,7 +27,10 @@ const CHUNK_BYTES = 65_536;
  * The errors that mean that the disk is full. After any other error, the store works without a
  * reserve.
  */
-const DISK_FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
+const DISK_FULL_ERRNOS: ReadonlySet<unknown> = new Set([
+  "ENOSPC",
+  Deno.build.os === "darwin" ? "os error 69" : "os error 122", // EDQUOT, for which Deno has no name.
+]);
 
 export class DiskReserve {
   readonly #path: string;
@@ -63,9 +67,9 @@ export class DiskReserve {
       }
       return null;
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if (!DISK_FULL_ERRNOS.has(code)) return null;
-      return code === "ENOSPC" ? DISK_FULL_REASON : describeFileError(error);
+      const errno = findErrno(error as Error);
+      if (!DISK_FULL_ERRNOS.has(errno)) return null;
+      return errno === "ENOSPC" ? DISK_FULL_REASON : describeFileError(error);
     }
   }
 
