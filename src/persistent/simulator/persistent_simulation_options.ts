@@ -45,7 +45,6 @@ import {
   NO_REPLICATION_FAULTS,
   noReplicationFaultCounts,
   type ReplicationFactories,
-  type ReplicationFaultCounts,
   type ReplicationFaults,
   type ReplicationOptions,
 } from "./replication/replication_options.ts";
@@ -423,79 +422,55 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
   ...NO_REPLICATION_FAULTS,
 });
 
-/** The number of faults that occurred in a run. The names are part of the `--json` output. */
-export interface PersistentFaultCounts extends ReplicationFaultCounts {
-  /** Connections that broke for any reason, including crashes and firewalls. */
-  broken: number;
-  /** Broken connections that neither side noticed. */
-  halfOpen: number;
-  /** Cuts between the coordinator and a participant. */
-  cuts: number;
-  slowLinks: number;
-  /** Transmissions that `--loss` or `--drop` lost. */
-  lost: number;
-  firewalls: number;
-  rejectingFirewalls: number;
-  oneWayFirewalls: number;
-  /** Machines that got a new address. */
-  addressChanges: number;
-  /** Requests that were repeated after being granted. */
-  repeated: number;
-  /** Requests that arrived after their sender had abandoned them. */
-  lateRequests: number;
-  /**
-   * The number of restores of the store, and how many of them were recorded at the coordinator's
-   * next start.
-   */
-  restores: number;
-  recordedRestores: number;
-  /** Deletions of messages from the store. */
-  deletions: number;
-  coordinatorCrashes: number;
-  coordinatorSleeps: number;
-  participantCrashes: number;
-  /** Pauses of participants. */
-  paused: number;
-  /** Periods in which a participant couldn't write its log. */
-  diskFailures: number;
-  /** Duplicate processes that were started with the ID of a member. */
-  twins: number;
-  /** Batches that the store couldn't commit. */
-  failedCommits: number;
-  /** Restarts of the coordinator with a changed clock. */
-  clockSteps: number;
-  /** Reconnections after exactly td. */
-  returnsAtTd: number;
-}
-
-export function noPersistentFaultCounts(): PersistentFaultCounts {
+/** Returns the fault counts of a run, all zero. The names are part of the `--json` output. */
+export function noPersistentFaultCounts() {
   return {
+    /** Connections that broke for any reason, including crashes and firewalls. */
     broken: 0,
+    /** Broken connections that neither side noticed. */
     halfOpen: 0,
+    /** Cuts between the coordinator and a participant. */
     cuts: 0,
     slowLinks: 0,
+    /** Transmissions that `--loss` or `--drop` lost. */
     lost: 0,
     firewalls: 0,
     rejectingFirewalls: 0,
     oneWayFirewalls: 0,
+    /** Machines that got a new address. */
     addressChanges: 0,
+    /** Requests that were repeated after being granted. */
     repeated: 0,
+    /** Requests that arrived after their sender had abandoned them. */
     lateRequests: 0,
+    /**
+     * The number of restores of the store, and how many of them were recorded at the coordinator's
+     * next start.
+     */
     restores: 0,
     recordedRestores: 0,
+    /** Deletions of messages from the store. */
     deletions: 0,
     coordinatorCrashes: 0,
     coordinatorSleeps: 0,
     participantCrashes: 0,
+    /** Pauses of participants. */
     paused: 0,
+    /** Periods in which a participant couldn't write its log. */
     diskFailures: 0,
+    /** Duplicate processes that were started with the ID of a member. */
     twins: 0,
+    /** Batches that the store couldn't commit. */
     failedCommits: 0,
+    /** Restarts of the coordinator with a changed clock. */
     clockSteps: 0,
+    /** Reconnections after exactly td. */
     returnsAtTd: 0,
     ...noReplicationFaultCounts(),
   };
 }
+
+export type PersistentFaultCounts = ReturnType<typeof noPersistentFaultCounts>;
 
 const LIMIT_NAMES = Object.keys(COORDINATOR_LIMITS) as (keyof CoordinatorLimits)[];
 

@@ -205,57 +205,32 @@ export type ReplicationFaults = FaultValues<typeof REPLICATION_KNOBS>;
 
 export const NO_REPLICATION_FAULTS: ReplicationFaults = faultDefaults(REPLICATION_KNOBS);
 
-/**
- * The number of replication faults that occurred in a run. The names are part of the `--json`
- * output.
- */
-export interface ReplicationFaultCounts {
-  /** Leader changes: the number of terms after the first. */
-  takeOvers: number;
-  /** Terms whose predecessor still considered itself the leader. */
-  deposed: number;
-  /** How often a coordinator was cut off from the servers, or from participants. */
-  isolations: number;
-  serverCrashes: number;
-  /** How often a server was stopped, or cut off from the others. */
-  serverCuts: number;
-  powerCuts: number;
-  /** Leaders that the servers elected, after the first. */
-  elections: number;
-  /** Calls that timed out or returned an error. */
-  failedCalls: number;
-  /** Appends that took effect after the caller had seen them fail. */
-  lateAppends: number;
-  /**
-   * Appends that were refused because of a competing append, which in the end wasn't stored either.
-   */
-  vainRefusals: number;
-  /** Reads for which a lagging server returned stale data. */
-  staleReads: number;
-  /** Pings that failed although the coordinator was alive. */
-  missedPings: number;
-  /** An operator's changes to the stream and the bucket. */
-  purges: number;
-  trims: number;
-  bucketLosses: number;
-  snapshotRestores: number;
-  sizeLimits: number;
-}
-
-export function noReplicationFaultCounts(): ReplicationFaultCounts {
+/** Returns the replication fault counts, all zero. The names are part of the `--json` output. */
+export function noReplicationFaultCounts() {
   return {
+    /** Leader changes: the number of terms after the first. */
     takeOvers: 0,
+    /** Terms whose predecessor still considered itself the leader. */
     deposed: 0,
+    /** How often a coordinator was cut off from the servers, or from participants. */
     isolations: 0,
     serverCrashes: 0,
+    /** How often a server was stopped, or cut off from the others. */
     serverCuts: 0,
     powerCuts: 0,
+    /** Leaders that the servers elected, after the first. */
     elections: 0,
+    /** Calls that timed out or returned an error. */
     failedCalls: 0,
+    /** Appends that took effect after the caller had seen them fail. */
     lateAppends: 0,
+    /** Appends that were refused because of a competing append, which wasn't stored either. */
     vainRefusals: 0,
+    /** Reads for which a lagging server returned stale data. */
     staleReads: 0,
+    /** Pings that failed although the coordinator was alive. */
     missedPings: 0,
+    /** An operator's changes to the stream and the bucket. */
     purges: 0,
     trims: 0,
     bucketLosses: 0,
