@@ -12,11 +12,7 @@ import type { CoordinatorOutbox, MessageLog, ReplyRange } from "../protocol/mess
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
 import type { Reconnection } from "../protocol/td_rule.ts";
-import {
-  type PersistentFactories,
-  REAL_PROTOCOLS,
-  withParts,
-} from "./persistent_simulation_options.ts";
+import { type CoordinatorFactory, withParts } from "./persistent_simulation_options.ts";
 import type { PersistentBug } from "./planted_bug.ts";
 import { RECOVERY_BUGS } from "./recovery_bugs.ts";
 import { REPLICATION_BUGS } from "./replication/replication_bugs.ts";
@@ -53,9 +49,10 @@ const BUGS: readonly PersistentBug[] = [
       "a member that reconnects is marked online before it has been sent the messages that it " +
       "missed, so new messages overtake older ones",
     caughtBy: "order",
-    makers: withTrustingParticipants(
-      withParts({ makeLink: (...link) => new LiveFirstLink(...link) }).makeCoordinator,
-    ),
+    makers: {
+      ...withParts({ makeLink: (...link) => new LiveFirstLink(...link) }),
+      makeParticipant: (...args) => new TrustingParticipant(...args),
+    },
   },
   {
     // correct: arrival - since <= td; m.at >= arrival - td
@@ -75,10 +72,7 @@ const BUGS: readonly PersistentBug[] = [
       "participants don't check whether a message is already in their log, so a message whose " +
       "acknowledgement was lost is logged twice",
     caughtBy: "once",
-    makers: {
-      ...REAL_PROTOCOLS,
-      makeParticipant: (...args) => new NoDedupParticipant(...args),
-    },
+    makers: { makeParticipant: (...args) => new NoDedupParticipant(...args) },
   },
   {
     // correct: write m to the log; make it durable; acknowledge m
@@ -88,7 +82,7 @@ const BUGS: readonly PersistentBug[] = [
       "participants acknowledge messages before logging them, so a crash loses messages that the " +
       "coordinator won't send again",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeParticipant: (...args) => new EarlyAckParticipant(...args) },
+    makers: { makeParticipant: (...args) => new EarlyAckParticipant(...args) },
   },
   {
     // correct: a retry of a granted request gets the same reply, and has no other effect
@@ -128,7 +122,7 @@ const BUGS: readonly PersistentBug[] = [
       "the coordinator always connects to a member's first port, so a member that reconnects on " +
       "another port gets nothing",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeCoordinator: makeFirstAddressCoordinator },
+    makers: { makeCoordinator: makeFirstAddressCoordinator },
   },
   {
     // correct: a message goes to all online members
@@ -136,7 +130,10 @@ const BUGS: readonly PersistentBug[] = [
     name: "sender-left-out",
     explanation: "messages aren't delivered to their senders, so the logs differ",
     caughtBy: "promised",
-    makers: withTrustingParticipants((...coordinator) => new SkipSenderCoordinator(...coordinator)),
+    makers: {
+      makeCoordinator: (...args) => new SkipSenderCoordinator(...args),
+      makeParticipant: (...args) => new TrustingParticipant(...args),
+    },
   },
   {
     // correct: after a restart, time continues from the latest time in the store
@@ -156,10 +153,7 @@ const BUGS: readonly PersistentBug[] = [
       "on a new connection, a participant reports messages as logged while they are still being " +
       "written, so a crash loses them",
     caughtBy: "promised",
-    makers: {
-      ...REAL_PROTOCOLS,
-      makeParticipant: (...args) => new OverreportingParticipant(...args),
-    },
+    makers: { makeParticipant: (...args) => new OverreportingParticipant(...args) },
   },
   {
     // correct: replies are kept for longer than any retry
@@ -195,10 +189,7 @@ const BUGS: readonly PersistentBug[] = [
       "the coordinator never closes a silent connection, so a member whose connection is " +
       "half-open gets nothing more",
     caughtBy: "promised",
-    makers: {
-      ...REAL_PROTOCOLS,
-      makeCoordinator: (...coordinator) => new NoTimeoutCoordinator(...coordinator),
-    },
+    makers: { makeCoordinator: (...coordinator) => new NoTimeoutCoordinator(...coordinator) },
   },
   {
     // correct: only the local kernel can prove that a process has exited
@@ -208,7 +199,7 @@ const BUGS: readonly PersistentBug[] = [
       "the coordinator treats a refused connection as proof that a participant has exited, so a " +
       "participant behind a rejecting firewall loses messages while it is online",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, isProofOfExit: () => true },
+    makers: { isProofOfExit: () => true },
   },
   {
     // correct: a participant that the coordinator can't reach sends it its current address
@@ -218,7 +209,7 @@ const BUGS: readonly PersistentBug[] = [
       "a participant whose machine gets a new address doesn't notify the coordinator, so it " +
       "stays online and gets nothing more",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeParticipant: (...args) => new NoMoveParticipant(...args) },
+    makers: { makeParticipant: (...args) => new NoMoveParticipant(...args) },
   },
 ];
 
@@ -229,26 +220,18 @@ export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
 
 // --- changes to the real protocol
 
-type MakeCoordinator = PersistentFactories["makeCoordinator"];
-
 /** Returns the real protocol, with some methods of the coordinator's log replaced. */
-function withLog(makeOverrides: (log: MessageLog) => Partial<MessageLog>): PersistentFactories {
+function withLog(makeOverrides: (log: MessageLog) => Partial<MessageLog>): CoordinatorFactory {
   return {
-    ...REAL_PROTOCOLS,
     makeCoordinator: ({ log, ...options }, ...rest) =>
       new Coordinator({ ...options, log: withOverrides(log, makeOverrides(log)) }, ...rest),
   };
 }
 
 /**
- * Pairs a faulty coordinator with participants that trust it. A real participant would close a
- * connection that skips messages.
+ * Logs every message once, in whatever order it arrives. A real participant would close the
+ * connection of a faulty coordinator that skips messages.
  */
-function withTrustingParticipants(makeCoordinator: MakeCoordinator): PersistentFactories {
-  return { makeCoordinator, makeParticipant: (...args) => new TrustingParticipant(...args) };
-}
-
-/** Logs every message once, in whatever order it arrives. */
 class TrustingParticipant extends Participant {
   readonly #seenSeqs = new Set<number>();
 

@@ -22,6 +22,7 @@ import { DEFAULT_HEARTBEAT_MS, DEFAULT_OFFLINE_TIMEOUT_MS } from "./persistent_b
 import { type Machine, PersistentPlan } from "./persistent_plan.ts";
 import {
   noPersistentFaultCounts,
+  type PersistentFactories,
   type PersistentFaultCounts,
   type PersistentSimulationOptions,
   REAL_PROTOCOLS,
@@ -101,6 +102,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   implements PersistentWorld {
   readonly counts = noPersistentFaultCounts();
   readonly planOutcomes = new PlanOutcomes();
+  readonly makers: PersistentFactories;
   readonly net: SimulatedTcpNetwork;
   readonly waitTracker: WaitTracker;
   readonly coordinatorGroup: CoordinatorGroup;
@@ -124,8 +126,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   constructor(options: PersistentSimulationOptions) {
     const { participants } = options;
-    const makers = options.makers ?? REAL_PROTOCOLS;
-    super({ ...options, makers });
+    super(options);
+    this.makers = { ...REAL_PROTOCOLS, ...options.makers };
     this.net = new SimulatedTcpNetwork(
       this.time,
       randomStream(options, STREAM.network),

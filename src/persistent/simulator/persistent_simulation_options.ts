@@ -61,18 +61,23 @@ export interface PersistentFactories extends ReplicationFactories {
    * Whether the coordinator's host treats a refused connection as proof that the participant has
    * exited.
    */
-  readonly isProofOfExit?: (refusal: ConnectionRefusal) => boolean;
+  isProofOfExit(refusal: ConnectionRefusal): boolean;
 }
+
+export type CoordinatorFactory = Pick<PersistentFactories, "makeCoordinator">;
 
 export const REAL_PROTOCOLS: PersistentFactories = {
   makeCoordinator: (options, outbox, now) => new Coordinator(options, outbox, now),
   makeParticipant: (id, log, heartbeatMs) => new Participant(id, log, heartbeatMs),
+  // A real host asks the kernel whether the participant has exited, which is reliable.
+  isProofOfExit: (refusal) => refusal === "absent",
+  confirmLeadership: (term, onConfirmed) => term.confirmLeadership(onConfirmed),
+  onAddressChanged: (replica, address) => replica.setAddress(address),
 };
 
-/** Returns the real protocols, with some parts of the coordinator replaced. */
-export function withParts(parts: Partial<CoordinatorParts>): PersistentFactories {
+/** Returns the factory of a real coordinator with some parts replaced. */
+export function withParts(parts: Partial<CoordinatorParts>): CoordinatorFactory {
   return {
-    ...REAL_PROTOCOLS,
     makeCoordinator: (...args) => new Coordinator(...args, { ...COORDINATOR_PARTS, ...parts }),
   };
 }
@@ -411,7 +416,8 @@ export interface PersistentSimulationOptions
     ReplicationOptions {
   readonly seed: number;
   readonly faults: PersistentFaults;
-  readonly makers?: PersistentFactories;
+  /** Replaces some of `REAL_PROTOCOLS`. */
+  readonly makers?: Partial<PersistentFactories>;
 }
 
 export interface PersistentFaults

@@ -11,6 +11,7 @@ import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode } from "./firewalls.ts";
 import type {
+  PersistentFactories,
   PersistentFaultCounts,
   PersistentSimulationOptions,
 } from "./persistent_simulation_options.ts";
@@ -39,6 +40,8 @@ export interface ParticipantMachine {
 
 export interface PersistentWorld {
   readonly options: PersistentSimulationOptions;
+  /** The real protocols, or those with a planted bug. */
+  readonly makers: PersistentFactories;
   readonly time: VirtualTime;
   readonly spans: FaultSpans;
   readonly counts: PersistentFaultCounts;

@@ -8,8 +8,8 @@ export interface PersistentBug {
   readonly explanation: string;
   /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
-  /** Creates the processes that have the bug. */
-  readonly makers: PersistentFactories;
+  /** The factories that differ from the real ones. */
+  readonly makers: Partial<PersistentFactories>;
   /** Whether the bug needs a replicated store. */
   readonly needsServers?: true;
 }

@@ -8,11 +8,7 @@ import type { MemberId, Reply, Request } from "../protocol/messages.ts";
 import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
 import { Recovery } from "../protocol/recovery.ts";
 import type { History, LogPosition, Timeline } from "../protocol/store_history.ts";
-import {
-  type PersistentFactories,
-  REAL_PROTOCOLS,
-  withParts,
-} from "./persistent_simulation_options.ts";
+import { type CoordinatorFactory, withParts } from "./persistent_simulation_options.ts";
 import type { PersistentBug } from "./planted_bug.ts";
 
 /** Each comment compares the correct behaviour with the bug. */
@@ -56,10 +52,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
       "a participant treats a restored store as a new one and continues from the backup's " +
       "cursor, so it logs messages twice",
     caughtBy: "once",
-    makers: {
-      ...REAL_PROTOCOLS,
-      makeParticipant: (...args) => new RewindingParticipant(...args),
-    },
+    makers: { makeParticipant: (...args) => new RewindingParticipant(...args) },
   },
   {
     // correct: a member that is missing from the backup is readmitted as of the restore
@@ -103,7 +96,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
 ];
 
 /** Returns the real protocol, but changes the history that logs are compared with. */
-function withAlteredHistory(alterHistory: (history: History) => History): PersistentFactories {
+function withAlteredHistory(alterHistory: (history: History) => History): CoordinatorFactory {
   class AlteredHistoryRecovery extends Recovery {
     override get timeline(): Timeline {
       const { store, history } = super.timeline;
@@ -117,7 +110,7 @@ function withAlteredHistory(alterHistory: (history: History) => History): Persis
  * Returns the real protocol, except that logs matching `isIgnored` aren't used to correct the
  * roster of a restored store.
  */
-function withIgnoredLogs(isIgnored: (position: LogPosition) => boolean): PersistentFactories {
+function withIgnoredLogs(isIgnored: (position: LogPosition) => boolean): CoordinatorFactory {
   class LogIgnoringRecovery extends Recovery {
     override findUndoingRestore(
       id: MemberId,

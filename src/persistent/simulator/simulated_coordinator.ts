@@ -15,7 +15,7 @@ import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../prot
 import type { Timeline } from "../protocol/store_history.ts";
 import { grantedEvent, reconciledEvent } from "./granted_event.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
-import { overriddenLimits, type PersistentFactories } from "./persistent_simulation_options.ts";
+import { overriddenLimits } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type {
   ConnectionEnd,
@@ -74,7 +74,6 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly operator: StoreOperator;
   readonly #world: PersistentWorld;
   readonly #random: Random;
-  readonly #factories: PersistentFactories;
   /** The offset of the machine's clock. */
   #clockOffsetMs: Millis;
   /** Null while the process is down. */
@@ -98,10 +97,9 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Called after a crash. */
   onCrash: () => void = () => {};
 
-  constructor(world: PersistentWorld, random: Random, factories: PersistentFactories) {
+  constructor(world: PersistentWorld, random: Random) {
     this.#world = world;
     this.#random = random;
-    this.#factories = factories;
     this.#clockOffsetMs = 1_000_000 + random.below(1_000_000);
     this.store.host = {
       beforeCommit: () => this.#step("commit"),
@@ -177,7 +175,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       log: this.store,
     };
     const incarnation: Incarnation = {
-      core: this.#factories.makeCoordinator(coordinatorOptions, outbox, wallMs),
+      core: this.#world.makers.makeCoordinator(coordinatorOptions, outbox, wallMs),
       startedAtMs: time.nowMs,
       wallMs,
       clockMs,

@@ -123,15 +123,12 @@ export class SimulatedLinks {
 
   #dial(state: LinkState, address: Address): DeliveryConnection {
     this.#unreportedDials.add(state);
-    // To find out whether the participant has exited, a real host queries the kernel, which is
-    // reliable.
-    const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
     return connectToParticipant(
       this.#world,
       this.#host.coordinator,
       address,
       this.#makeCallerEnd(state),
-      (refusal) => state.hasExited = isProofOfExit(refusal),
+      (refusal) => state.hasExited = this.#world.makers.isProofOfExit(refusal),
     );
   }
 

@@ -210,8 +210,7 @@ export class SimulatedParticipant implements MachineIdentity {
 
   /** Starts the process, which recovers its state from its log. */
   start(): void {
-    const factories = this.#world.options.makers!;
-    const { heartbeatMs } = this.#world.options;
+    const { makers, options: { heartbeatMs } } = this.#world;
     const gate = new PauseGate();
     const source: RequestSource = {
       world: this.#world,
@@ -220,7 +219,7 @@ export class SimulatedParticipant implements MachineIdentity {
       heartbeatMs: this.#heartbeatMs,
       whenRunning: (action) => gate.run(action),
     };
-    const core = factories.makeParticipant(this.id, this.#disk.durableState, heartbeatMs);
+    const core = makers.makeParticipant(this.id, this.#disk.durableState, heartbeatMs);
     const requests = new SimulatedRequests(source);
     const incarnation: Incarnation = {
       core,

@@ -29,7 +29,7 @@ export class SingleCoordinator implements CoordinatorGroup {
   constructor(world: PersistentWorld, faultRandom: Random, machineRandom: Random) {
     this.#world = world;
     this.#random = faultRandom;
-    this.#coordinator = new SimulatedCoordinator(world, machineRandom, world.options.makers!);
+    this.#coordinator = new SimulatedCoordinator(world, machineRandom);
     this.#coordinator.onCrash = () => this.#restart();
   }
 

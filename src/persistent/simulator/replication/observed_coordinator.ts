@@ -66,7 +66,7 @@ export class ObservedCoordinator {
       this.#links.delete(link);
       outbox.closeLink(link, reason);
     };
-    const core = world.options.makers!.makeCoordinator(
+    const core = world.makers.makeCoordinator(
       { ...options, log: this.#observeLog(options.log) },
       { ...outbox, closeLink },
       time,

@@ -10,12 +10,11 @@ import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { StoreMaintenance } from "../../protocol/replication/store_maintenance.ts";
 import { StoreSpace } from "../../protocol/replication/store_space.ts";
 import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
-import { type PersistentFactories, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { PersistentBug } from "../planted_bug.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
 
 /** Each comment compares the correct behaviour with the bug. */
-export const REPLICATION_BUGS: readonly PersistentBug[] = [
+const BUGS: readonly PersistentBug[] = [
   {
     // correct: append the entry only if the stream ends at the expected index
     // bug:     append it unconditionally
@@ -24,10 +23,10 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "coordinators append entries without an expected index, so a deposed leader keeps writing, " +
       "and two messages get the same number",
     caughtBy: "order",
-    ...withReplicatedStore({
+    makers: {
       interceptCalls: (send) => (call, onOutcome) =>
         send({ ...call, isUnconditional: true }, onOutcome),
-    }),
+    },
   },
   {
     // correct: append the entry; wait until the servers have stored it; reply
@@ -37,7 +36,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader replies to requests as soon as it has sent their entry to the servers, so " +
       "messages can be lost after they were acknowledged",
     caughtBy: "durable",
-    ...withReplicatedStore({ interceptCalls: acknowledgeEarly }),
+    makers: { interceptCalls: acknowledgeEarly },
   },
   {
     // correct: even a reply that changes nothing waits for an entry, which proves leadership
@@ -47,7 +46,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader refuses requests of non-members without asking the servers, so a deposed " +
       "leader replies from stale state",
     caughtBy: "leader",
-    ...withReplicatedStore({ makeCoordinator: (...args) => new EarlyRefusalCoordinator(...args) }),
+    makers: { makeCoordinator: (...args) => new EarlyRefusalCoordinator(...args) },
   },
   {
     // correct: report the status once an entry has proven leadership
@@ -57,7 +56,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a coordinator that believes it is the leader reports the status without confirming that, " +
       "so participants get stale state",
     caughtBy: "leader",
-    ...withReplicatedStore({ confirmLeadership: (_, onConfirmed) => onConfirmed() }),
+    makers: { confirmLeadership: (_, onConfirmed) => onConfirmed() },
   },
   {
     // correct: a missing entry counts as deleted only if the stream starts after it
@@ -67,9 +66,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "an entry that a lagging server doesn't have yet is treated as deleted, so a member that " +
       "reconnects after td isn't sent all messages of the last td",
     caughtBy: "promised",
-    ...withReplicatedStore({
-      replicaParts: { makeStream: (context) => new StaleReadStream(context) },
-    }),
+    makers: { replicaParts: { makeStream: (context) => new StaleReadStream(context) } },
   },
   {
     // correct: a new leader continues from its predecessor's group time
@@ -79,7 +76,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "each leader uses its own machine's clock, so after a change of leader, members seem to " +
       "have been away for longer or shorter than they were",
     caughtBy: "time",
-    ...withReplicatedStore({ replicaParts: { makeClock: () => new LocalOnlyClock() } }),
+    makers: { replicaParts: { makeClock: () => new LocalOnlyClock() } },
   },
   {
     // correct: a leader whose machine gets a new address starts a new term with that address
@@ -89,7 +86,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a leader whose machine gets a new address keeps advertising the old one, so the other " +
       "coordinators can't relay requests to it any more",
     caughtBy: "liveness",
-    ...withReplicatedStore({ onAddressChanged: () => {} }),
+    makers: { onAddressChanged: () => {} },
   },
   {
     // correct: append the entry only if the stream still has the previous one
@@ -99,10 +96,10 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader keeps appending to a stream that has been purged, so it acknowledges messages " +
       "that the next leader can't deliver",
     caughtBy: "loss",
-    ...withReplicatedStore({
+    makers: {
       interceptCalls: (send) => (call, onOutcome) =>
         send(call.type === "append" ? { ...call, needsPrevious: false } : call, onOutcome),
-    }),
+    },
   },
   {
     // correct: a membership change is also written to the bucket before it is acknowledged
@@ -111,9 +108,9 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
     caughtBy: "loss",
-    ...withReplicatedStore({
+    makers: {
       replicaParts: { makeMaintenance: (context) => new NoRosterSaveMaintenance(context) },
-    }),
+    },
   },
   {
     // correct: record the messages that the stream has lost, and let members skip them
@@ -123,9 +120,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader keeps requesting messages that were trimmed from the stream, so members stop " +
       "receiving messages",
     caughtBy: "liveness",
-    ...withReplicatedStore({
-      replicaParts: { makeStream: (context) => new NoSkipStream(context) },
-    }),
+    makers: { replicaParts: { makeStream: (context) => new NoSkipStream(context) } },
   },
   {
     // correct: a bucket or coordinator that is ahead of the stream proves a restore; record it
@@ -135,11 +130,11 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a leader continues from a restored stream without recording the restore, although the " +
       "bucket is ahead, so members that were behind aren't notified",
     caughtBy: "loss",
-    ...withReplicatedStore({
+    makers: {
       replicaParts: {
         planRecovery: (reader, term) => ({ ...reader.planRecovery(term), loss: null }),
       },
-    }),
+    },
   },
   {
     // correct: keep a reserve; when the stream is full, delete the reserve, then delivered messages
@@ -149,17 +144,14 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader fills the stream to its limit, so there is no room to record that members have " +
       "caught up or are removed, and the store stays full",
     caughtBy: "liveness",
-    ...withReplicatedStore({
-      replicaParts: { makeSpace: (...args) => new NoReserveSpace(...args) },
-    }),
+    makers: { replicaParts: { makeSpace: (...args) => new NoReserveSpace(...args) } },
   },
 ];
 
-function withReplicatedStore(
-  makers: Partial<PersistentFactories>,
-): Pick<PersistentBug, "makers" | "needsServers"> {
-  return { makers: { ...REAL_PROTOCOLS, ...makers }, needsServers: true };
-}
+export const REPLICATION_BUGS: readonly PersistentBug[] = BUGS.map((bug) => ({
+  ...bug,
+  needsServers: true,
+}));
 
 /**
  * Sends entries to the servers one at a time, but immediately reports each entry to the leader as

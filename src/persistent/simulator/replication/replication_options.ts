@@ -41,15 +41,15 @@ export type ServerCall = Call & { readonly isUnconditional?: true };
 /** Makes a call, and reports its outcome later. */
 export type SendCall = (call: ServerCall, onOutcome: (outcome: unknown) => void) => void;
 
-/** Variants of parts of the replication protocol. Any omitted part uses the real implementation. */
+/** The parts of the replication protocol that a planted bug may replace. */
 export interface ReplicationFactories {
   readonly replicaParts?: Partial<Omit<ReplicaParts, "makeCoordinator">>;
   /** Intercepts a coordinator's calls to the servers. */
   readonly interceptCalls?: (send: SendCall) => SendCall;
-  /** Replaces the leadership check that a host makes before it reports the status. */
-  readonly confirmLeadership?: (term: Term, onConfirmed: () => void) => void;
-  /** Replaces the host's reaction to a new address of its machine. */
-  readonly onAddressChanged?: (replica: Replica, address: Address) => void;
+  /** The leadership check that a host makes before it reports the status. */
+  confirmLeadership(term: Term, onConfirmed: () => void): void;
+  /** The host's reaction to a new address of its machine. */
+  onAddressChanged(replica: Replica, address: Address): void;
 }
 
 const LIMIT_KNOBS = {

@@ -100,7 +100,7 @@ export class SimulatedReplica implements TermProcess {
   #stepsUntilCrash = Infinity;
 
   constructor(cluster: Cluster, termTracker: TermTracker, machine: ReplicaMachine) {
-    const { options } = cluster.world;
+    const { options, makers } = cluster.world;
     const { coordinator, name } = machine;
     this.coordinator = coordinator;
     this.#cluster = cluster;
@@ -111,7 +111,7 @@ export class SimulatedReplica implements TermProcess {
       handlePing: () => this.#replica.handlePing(this.now()),
     });
     const send: SendCall = (call, onOutcome) => this.connection.send(call, onOutcome);
-    this.#send = options.makers!.interceptCalls?.(send) ?? send;
+    this.#send = makers.interceptCalls?.(send) ?? send;
     const { tdMs, windowMessages, pushPauseMs } = options;
     this.#replica = new Replica(
       {
@@ -144,7 +144,7 @@ export class SimulatedReplica implements TermProcess {
 
   #makeReplicaParts(): ReplicaParts {
     const { world } = this.#cluster;
-    const parts = { ...REPLICA_PARTS, ...world.options.makers!.replicaParts };
+    const parts = { ...REPLICA_PARTS, ...world.makers.replicaParts };
     return {
       ...parts,
       planRecovery: (...args) => this.#recoveryPlan = parts.planRecovery(...args),
@@ -191,10 +191,8 @@ export class SimulatedReplica implements TermProcess {
 
   /** Called when the machine gets a new address. */
   onAddressChanged(): void {
-    const { onAddressChanged = (replica, address) => replica.setAddress(address) } = this.#cluster
-      .world.options
-      .makers!;
-    this.whenRunning(() => onAddressChanged(this.#replica, this.#machine.address()));
+    const { makers } = this.#cluster.world;
+    this.whenRunning(() => makers.onAddressChanged(this.#replica, this.#machine.address()));
   }
 
   /** Pauses the process. Returns false if it is already paused. */

@@ -109,17 +109,12 @@ export class SimulatedTerm {
 
   handleRequest(requester: Requester): void {
     if (requester.offer !== undefined) return this.#links.accept(requester.offer);
-    const { confirmLeadership = (term, onConfirmed) => term.confirmLeadership(onConfirmed) } = this
-      .#cluster.world
-      .options.makers!;
+    const { makers, time } = this.#cluster.world;
     const connection = ++this.#lastConnectionId;
-    this.#requesters.set(connection, {
-      requester,
-      arrivedAt: this.#cluster.world.time.nowMs,
-    });
+    this.#requesters.set(connection, { requester, arrivedAt: time.nowMs });
     this.#handleInput((term) => {
       if (requester.request !== null) term.request(connection, requester.request);
-      else confirmLeadership(term, () => this.#sendReply(connection, this.members));
+      else makers.confirmLeadership(term, () => this.#sendReply(connection, this.members));
     });
   }
 
