@@ -10,10 +10,10 @@ import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { PersistentEvent } from "../history/persistent_history.ts";
 import { Coordinator, type MemberSummary } from "../protocol/coordinator.ts";
-import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
+import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Timeline } from "../protocol/store_history.ts";
-import { grantedEvent, reconciledEvent } from "./granted_event.ts";
+import { ChangeObserver } from "./change_observer.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import { overriddenLimits } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
@@ -74,6 +74,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly operator: StoreOperator;
   readonly #world: PersistentWorld;
   readonly #random: Random;
+  readonly #changes: ChangeObserver;
   /** The offset of the machine's clock. */
   #clockOffsetMs: Millis;
   /** Null while the process is down. */
@@ -85,10 +86,6 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #plannedCrash: { readonly step: CoordinatorStep | null; remainingSteps: number } | null = null;
   /** Whether the coordinator is down or asleep. */
   #isUnavailable = false;
-  /** Whether the coordinator is in its periodic tick. */
-  #isTicking = false;
-  /** The request being handled, if any. */
-  #currentRequest: Request | null = null;
   #hasCrashed = false;
   /** Paused while the machine sleeps. */
   #gate = new PauseGate();
@@ -101,12 +98,15 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#world = world;
     this.#random = random;
     this.#clockOffsetMs = 1_000_000 + random.below(1_000_000);
+    this.#changes = new ChangeObserver(world, () => this.clockMs, (event) => {
+      world.recordEvent(event);
+      this.#process!.batch.push(event);
+    });
     this.store.host = {
       beforeCommit: () => this.#step("commit"),
       onCommitted: () => this.#onCommitted(),
       onCommitFailed: () => this.#onCommitFailed(),
-      onMemberSaved: (id, record) => this.#onMemberSaved(id, record),
-      onRenamed: () => this.#observeInBatch({ event: "renamed", at: this.clockMs }),
+      changes: this.#changes,
     };
     this.operator = new StoreOperator(world, random, this.store);
   }
@@ -314,11 +314,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     incarnation.isTurnDue = false;
     const { core } = incarnation;
     const now = this.#hostNow();
-    if (core.deadline <= now) {
-      this.#isTicking = true;
-      core.tick(now);
-      this.#isTicking = false;
-    }
+    if (core.deadline <= now) this.#changes.observeTick(() => core.tick(now));
     core.endTurn(now);
     if (incarnation.unsavedHeartbeats.length > 0) this.#saveHeartbeats(incarnation);
     incarnation.timer.fireBy(this.#world.time.nowMs + Math.max(core.deadline - now, 0.001));
@@ -346,21 +342,6 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     }
     this.operator.onCommitted(batch);
     this.#step("committed");
-  }
-
-  /** Records membership changes that the member didn't request. */
-  #onMemberSaved(id: MemberId, record: MemberRecord | null): void {
-    if (this.#currentRequest !== null) {
-      const { lastSeq } = this.store;
-      const event = reconciledEvent(this.#world, this.#currentRequest, { id, record, lastSeq });
-      if (event !== null) this.#observeInBatch(event);
-    } else if (this.#isTicking && record?.state === "offline") {
-      this.#observeInBatch({
-        event: "markedOffline",
-        member: this.#world.memberNumber(id),
-        at: this.clockMs,
-      });
-    }
   }
 
   #onCommitFailed(): void {
@@ -400,25 +381,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   }
 
   #handleRequest(core: Coordinator, connection: number, request: Request, now: Millis): void {
-    const { store } = this;
-    const { lastSeq } = store;
-    this.#currentRequest = request;
-    core.request(connection, request, now);
-    this.#currentRequest = null;
-    const grant = store.takeGrant();
-    if (grant === null) return;
-    const event = grantedEvent(this.#world, request, {
-      message: grant.message,
-      lastSeq,
-      at: this.clockMs,
-    });
-    if (event !== null) this.#observeInBatch(event);
-  }
-
-  /** Records an event that takes effect once the open batch is durable. */
-  #observeInBatch(event: PersistentEvent): void {
-    this.#world.recordEvent(event);
-    this.#process!.batch.push(event);
+    const handle = () => core.request(connection, request, now);
+    this.#changes.observeRequest(request, this.store.lastSeq, this.clockMs, handle);
   }
 
   // --- outbox

@@ -8,6 +8,7 @@ import { MemoryMessageLog } from "../protocol/memory_message_log.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type Deletion, recordDeletion, type StoreHistory } from "../protocol/store_history.ts";
+import type { ChangeObserver } from "./change_observer.ts";
 
 /** The hooks that the store calls around a commit. */
 export interface StoreHost {
@@ -17,10 +18,7 @@ export interface StoreHost {
   onCommitted(): void;
   /** The batch could not be committed. */
   onCommitFailed(): void;
-  /** The open batch replaces or removes a member's record. */
-  onMemberSaved(id: MemberId, record: MemberRecord | null): void;
-  /** The open batch renames the store. */
-  onRenamed(): void;
+  readonly changes: ChangeObserver;
 }
 
 /** An in-memory store that reports its changes. */
@@ -28,40 +26,29 @@ export class SimulatedStore extends MemoryMessageLog {
   host: StoreHost | null = null;
   /** The ranges of messages that the store treats as missing. */
   deletions: readonly Deletion[] = [];
-  #pendingGrant: { readonly message: Message | null } | null = null;
-
-  /**
-   * Returns the request granted since the last call, if any. `message` is null for a membership
-   * change.
-   */
-  takeGrant(): { readonly message: Message | null } | null {
-    const grant = this.#pendingGrant;
-    this.#pendingGrant = null;
-    return grant;
-  }
 
   override append(message: Message, request: string): void {
     super.append(message, request);
-    this.#pendingGrant = { message };
+    this.host?.changes.onGranted(request, message);
   }
 
   override cacheReply(request: string, seq: number, at: Millis): void {
     super.cacheReply(request, seq, at);
-    this.#pendingGrant = { message: null };
+    this.host?.changes.onGranted(request, null);
   }
 
   override saveMember(record: MemberRecord): void {
     super.saveMember(record);
-    this.host?.onMemberSaved(record.id, record);
+    this.host?.changes.onMemberSaved(record.id, record, this.lastSeq);
   }
 
   override removeMember(id: MemberId): void {
     super.removeMember(id);
-    this.host?.onMemberSaved(id, null);
+    this.host?.changes.onMemberSaved(id, null, this.lastSeq);
   }
 
   override saveHistory(store: string, history: StoreHistory): void {
-    if (store !== this.store) this.host?.onRenamed();
+    if (store !== this.store) this.host?.changes.onRenamed(store);
     super.saveHistory(store, history);
   }
 

@@ -6,9 +6,9 @@
 import type { Millis } from "../../../base/process.ts";
 import { withOverrides } from "../../../simulation/simulator/with_overrides.ts";
 import type { Coordinator, CoordinatorOptions } from "../../protocol/coordinator.ts";
-import type { CoordinatorOutbox, MemberRecord, MessageLog } from "../../protocol/message_log.ts";
-import type { MemberId, Message, Request } from "../../protocol/messages.ts";
-import { grantedEvent, reconciledEvent } from "../granted_event.ts";
+import type { CoordinatorOutbox, MessageLog } from "../../protocol/message_log.ts";
+import type { MemberId } from "../../protocol/messages.ts";
+import { ChangeObserver } from "../change_observer.ts";
 import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { TermTracker, TrackedTerm } from "./term_tracker.ts";
@@ -35,16 +35,13 @@ export class ObservedCoordinator {
   readonly coordinator: Coordinator;
   readonly #context: ObserverContext;
   readonly #heartbeatMs: Millis;
+  readonly #changes: ChangeObserver;
   /** The member and session of each open delivery connection. */
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
   /**
    * The heartbeats that aren't saved yet, and that the next leader therefore wouldn't know about.
    */
   #unsavedHeartbeats: { isUnsaved: boolean }[] = [];
-  /** The message and request key that the current request has added to the store, if any. */
-  #addedByRequest: { readonly message: Message | null; readonly key: string } | null = null;
-  #currentRequest: Request | null = null;
-  #isTicking = false;
   /** The group time of the latest input, and of the next periodic tick. */
   #time: Millis;
   #nextTickAt: Millis;
@@ -55,7 +52,12 @@ export class ObservedCoordinator {
     outbox: CoordinatorOutbox,
     time: Millis,
   ) {
-    const { world } = this.#context = context;
+    const { world, termTracker, term } = this.#context = context;
+    this.#changes = new ChangeObserver(
+      world,
+      () => this.#clampToTermClock(this.#time),
+      (event, isCommittedBy) => termTracker.grant(term, event, isCommittedBy),
+    );
     this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
     this.#time = time;
     this.#nextTickAt = time + this.#heartbeatMs;
@@ -77,12 +79,9 @@ export class ObservedCoordinator {
   #observeInput(core: Coordinator, log: MessageLog): Coordinator {
     return withOverrides(core, {
       request: (connection, request, time) => {
-        const { lastSeq } = log;
         const at = this.#clampToTermClock(time, this.#context.arrivalTime(connection));
-        this.#currentRequest = request;
-        core.request(connection, request, this.#advanceTo(time));
-        this.#currentRequest = null;
-        this.#onRequestHandled(request, lastSeq, at);
+        const handle = () => core.request(connection, request, this.#advanceTo(time));
+        this.#changes.observeRequest(request, log.lastSeq, at, handle);
       },
       linkOpened: (link, id, session, loggedUpTo, time, at, divergedEnd) => {
         this.#links.set(link, { id, session });
@@ -104,9 +103,7 @@ export class ObservedCoordinator {
         this.#links.delete(link);
       },
       tick: (time) => {
-        this.#isTicking = true;
-        core.tick(this.#advanceTo(time));
-        this.#isTicking = false;
+        this.#changes.observeTick(() => core.tick(this.#advanceTo(time)));
         if (time >= this.#nextTickAt) this.#nextTickAt = time + this.#heartbeatMs;
       },
       endTurn: (time) => {
@@ -121,23 +118,22 @@ export class ObservedCoordinator {
     return withOverrides(log, {
       append: (message, key) => {
         log.append(message, key);
-        this.#addedByRequest = { message, key };
+        this.#changes.onGranted(key, message);
       },
       cacheReply: (key, seq, at) => {
         log.cacheReply(key, seq, at);
-        this.#addedByRequest = { message: null, key };
+        this.#changes.onGranted(key, null);
       },
       saveMember: (record) => {
         log.saveMember(record);
-        if (this.#isTicking && record.state === "offline") this.#onMarkedOffline(record.id);
-        this.#onMemberChanged(record.id, record, log.lastSeq);
+        this.#changes.onMemberSaved(record.id, record, log.lastSeq);
       },
       removeMember: (id) => {
         log.removeMember(id);
-        this.#onMemberChanged(id, null, log.lastSeq);
+        this.#changes.onMemberSaved(id, null, log.lastSeq);
       },
       saveHistory: (name, history) => {
-        if (name !== log.store) this.#onStoreRenamed(name);
+        if (name !== log.store) this.#changes.onRenamed(name);
         log.saveHistory(name, history);
       },
     });
@@ -176,47 +172,6 @@ export class ObservedCoordinator {
       });
     }
     return this.#time = time;
-  }
-
-  #onRequestHandled(request: Request, lastSeq: number, at: Millis): void {
-    if (this.#addedByRequest === null) return;
-    const { world, termTracker, term } = this.#context;
-    const { message, key } = this.#addedByRequest;
-    this.#addedByRequest = null;
-    const event = grantedEvent(world, request, { message, lastSeq, at });
-    if (event === null) return;
-    termTracker.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
-  }
-
-  #onMemberChanged(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
-    const { world, termTracker, term } = this.#context;
-    const event = this.#currentRequest &&
-      reconciledEvent(world, this.#currentRequest, { id, record, lastSeq });
-    if (event === null) return;
-    termTracker.grant(
-      term,
-      event,
-      ({ members, removed }) => removed.includes(id) || members.some((saved) => saved.id === id),
-    );
-  }
-
-  #onStoreRenamed(name: string): void {
-    const { termTracker, term } = this.#context;
-    const event = { event: "renamed", at: this.#clampToTermClock(this.#time) } as const;
-    termTracker.grant(term, event, ({ store }) => store === name);
-  }
-
-  #onMarkedOffline(id: MemberId): void {
-    const { world, termTracker, term } = this.#context;
-    termTracker.grant(
-      term,
-      {
-        event: "markedOffline",
-        member: world.memberNumber(id),
-        at: this.#clampToTermClock(this.#time),
-      },
-      ({ members }) => members.some((record) => record.id === id && record.state === "offline"),
-    );
   }
 
   #onHeartbeat(link: number, time: Millis): void {
