@@ -9,6 +9,9 @@ import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { ConnectionEnd, OutboundOffer, RequestConnection } from "./simulated_connection.ts";
 
+/** A planned crash of a coordinator happens within this many steps. */
+export const MAX_STEPS_BEFORE_CRASH = 12;
+
 /** The coordinators and their store. */
 export interface CoordinatorGroup {
   /** The leader's view of the members; null if there is no leader. */

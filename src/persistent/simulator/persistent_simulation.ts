@@ -30,9 +30,9 @@ import {
 import type { ParticipantMachine, PersistentWorld } from "./persistent_world.ts";
 import { ReplicatedCoordinators } from "./replication/replicated_coordinators.ts";
 import { createFlow, SimulatedTcpNetwork } from "./simulated_connection.ts";
+import { SimulatedCoordinator } from "./simulated_coordinator.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";
-import { SingleCoordinator } from "./single_coordinator.ts";
 import { WaitTracker } from "./wait_tracker.ts";
 
 /** Independent PRNG streams. Changing a number changes the run that a seed produces. */
@@ -144,7 +144,9 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       resume: (p) => p === null ? this.singleCoordinator.resume() : this.#resume(p),
     });
     const random = randomStream(options, STREAM.coordinator);
-    const GroupClass = options.servers === undefined ? SingleCoordinator : ReplicatedCoordinators;
+    const GroupClass = options.servers === undefined
+      ? SimulatedCoordinator
+      : ReplicatedCoordinators;
     this.coordinatorGroup = new GroupClass(this, this.random, random);
     for (let p = 0; p < participants; p++) {
       this.#memberNumbers.set(memberName(p), p);
@@ -166,8 +168,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   /** The coordinator of a run whose store isn't replicated. */
-  get singleCoordinator(): SingleCoordinator {
-    assert(this.coordinatorGroup instanceof SingleCoordinator, "the store isn't replicated");
+  get singleCoordinator(): SimulatedCoordinator {
+    assert(this.coordinatorGroup instanceof SimulatedCoordinator, "the store isn't replicated");
     return this.coordinatorGroup;
   }
 

@@ -1,6 +1,6 @@
 /**
- * The coordinator's machine: its clock, its durable store, and its process, which may crash at any
- * step and is restarted.
+ * The machine of a single coordinator: its clock, its file store, and its process, which may crash
+ * at any step and is restarted.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -14,6 +14,7 @@ import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Timeline } from "../protocol/store_history.ts";
 import { ChangeObserver } from "./change_observer.ts";
+import { type CoordinatorGroup, MAX_STEPS_BEFORE_CRASH } from "./coordinator_group.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import { overriddenLimits } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
@@ -34,9 +35,9 @@ const TURN_MAX_MS: Millis = 1;
 const CATCH_UP_HEARTBEATS = 1.1;
 
 /** The steps of a turn before which the process may crash. */
-export const COORDINATOR_STEPS = ["commit", "committed", "reply", "connect", "deliver"] as const;
+const COORDINATOR_STEPS = ["commit", "committed", "reply", "connect", "deliver"] as const;
 
-export type CoordinatorStep = (typeof COORDINATOR_STEPS)[number];
+type CoordinatorStep = (typeof COORDINATOR_STEPS)[number];
 
 /** A process from its start to its crash. */
 interface Incarnation {
@@ -69,10 +70,13 @@ export interface CoordinatorState {
   readonly store: Pick<SimulatedStore, "lastSeq" | "read" | "members">;
 }
 
-export class SimulatedCoordinator implements CoordinatorOutbox {
-  readonly store = new SimulatedStore("store");
-  readonly operator: StoreOperator;
+export class SimulatedCoordinator implements CoordinatorGroup {
+  readonly unsettledReason = null;
+  readonly #store = new SimulatedStore("store");
+  readonly #operator: StoreOperator;
   readonly #world: PersistentWorld;
+  /** Draws the faults, whereas `#random` draws the machine's behaviour. */
+  readonly #faultRandom: Random;
   readonly #random: Random;
   readonly #changes: ChangeObserver;
   /** The offset of the machine's clock. */
@@ -91,42 +95,35 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #gate = new PauseGate();
   #asleepSince: Millis = 0;
   #lastId = 0;
-  /** Called after a crash. */
-  onCrash: () => void = () => {};
 
-  constructor(world: PersistentWorld, random: Random) {
+  constructor(world: PersistentWorld, faultRandom: Random, random: Random) {
     this.#world = world;
+    this.#faultRandom = faultRandom;
     this.#random = random;
     this.#clockOffsetMs = 1_000_000 + random.below(1_000_000);
-    this.#changes = new ChangeObserver(world, () => this.clockMs, (event) => {
+    this.#changes = new ChangeObserver(world, () => this.#clockMs, (event) => {
       world.recordEvent(event);
       this.#process!.batch.push(event);
     });
-    this.store.host = {
+    this.#store.host = {
       beforeCommit: () => this.#step("commit"),
       onCommitted: () => this.#onCommitted(),
       onCommitFailed: () => this.#onCommitFailed(),
       changes: this.#changes,
     };
-    this.operator = new StoreOperator(world, random, this.store);
+    this.#operator = new StoreOperator(world, random, this.#store);
   }
 
-  /** The coordinator's view of its members; null while the coordinator is down. */
   get members(): MemberSummary[] | null {
     return this.#process?.core.members(this.#hostNow()) ?? null;
   }
 
-  /** The number of open delivery connections. */
   get openLinkCount(): number {
     return this.#process?.links.openCount ?? 0;
   }
 
-  get isAwake(): boolean {
-    return !this.#gate.isPaused;
-  }
-
   /** The expected reading of the coordinator's clock. */
-  get clockMs(): Millis {
+  get #clockMs(): Millis {
     return this.#clockAt(this.#world.time.nowMs);
   }
 
@@ -138,41 +135,46 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Returns the state at `nowMs`, which is before the next event. Doesn't affect the run. */
   inspect(nowMs: Millis): CoordinatorState {
     const members = this.#process?.core.membersAt(this.#clockAt(nowMs)) ?? null;
-    return { isPaused: this.#gate.isPaused, members, store: this.store };
+    return { isPaused: this.#gate.isPaused, members, store: this.#store };
   }
 
   // --- the process
 
+  start(): void {
+    this.#startProcess(0);
+    this.#operator.scheduleActions(() => this.crashNow());
+  }
+
   /** Starts the process, after stepping the machine's clock by `clockStepMs`. */
-  start(clockStepMs: Millis): void {
+  #startProcess(clockStepMs: Millis): void {
     const { time, options } = this.#world;
-    if (clockStepMs !== 0) this.#world.counts.clockSteps++;
+    if (clockStepMs !== 0) {
+      this.#world.counts.clockSteps++;
+      this.#world.spans.addInstantFault("clock", null);
+    }
     this.#clockOffsetMs += clockStepMs;
     this.#hasCrashed = false;
     const isFirstStart = this.#lastId === 0;
     const wallMs = time.nowMs + this.#clockOffsetMs;
-    this.operator.runJobs(wallMs);
-    const clockMs = Math.max(wallMs, this.store.latestTime);
+    this.#operator.runJobs(wallMs);
+    const clockMs = Math.max(wallMs, this.#store.latestTime);
     const pendingDials: (() => void)[] = [];
     const outbox: CoordinatorOutbox = {
-      reply: (...args) => this.reply(...args),
-      deliver: (...args) => this.deliver(...args),
-      closeLink: (...args) => this.closeLink(...args),
+      reply: (...args) => this.#reply(...args),
+      deliver: (...args) => this.#deliver(...args),
+      closeLink: (...args) => this.#closeLink(...args),
       connect: (...args) => {
-        if (this.#process === null) pendingDials.push(() => this.connect(...args));
-        else this.connect(...args);
+        if (this.#process === null) pendingDials.push(() => this.#connect(...args));
+        else this.#connect(...args);
       },
     };
-    const { tdMs, windowMessages, pushPauseMs } = options;
-    const limits = overriddenLimits(options);
-    const epoch = `run-${this.#lastId}`;
     const coordinatorOptions = {
-      tdMs,
-      windowMessages,
-      pushPauseMs,
-      limits,
-      epoch,
-      log: this.store,
+      tdMs: options.tdMs,
+      windowMessages: options.windowMessages,
+      pushPauseMs: options.pushPauseMs,
+      limits: overriddenLimits(options),
+      epoch: `run-${this.#lastId}`,
+      log: this.#store,
     };
     const incarnation: Incarnation = {
       core: this.#world.makers.makeCoordinator(coordinatorOptions, outbox, wallMs),
@@ -190,7 +192,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#process = incarnation;
     this.#lastId++;
     if (!isFirstStart) {
-      this.#world.recordEvent({ event: "restart", at: this.clockMs });
+      this.#world.recordEvent({ event: "restart", at: this.#clockMs });
       this.#world.waitTracker.recordRestart();
       this.#markAvailable();
     }
@@ -198,25 +200,50 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#endTurnSoon();
   }
 
+  /** Crashes the process after a random number of steps, or at a specific kind of step. */
+  crash(): void {
+    const random = this.#faultRandom;
+    if (random.chance(0.5)) return this.#crashAfter(random.below(MAX_STEPS_BEFORE_CRASH), null);
+    const step = random.pick(COORDINATOR_STEPS);
+    this.#crashAfter(random.below(2), step);
+  }
+
   /**
    * Crashes the process after `steps` more steps of kind `step` (any kind if null). If the process
    * takes fewer steps, it crashes after a timeout.
    */
-  crashAfter(steps: number, step: CoordinatorStep | null): void {
+  #crashAfter(steps: number, step: CoordinatorStep | null): void {
     if (this.#process === null || this.#plannedCrash !== null) return;
     this.#plannedCrash = { step, remainingSteps: steps };
     const incarnation = this.#process;
-    if (steps === 0 && step === null) this.crash();
+    if (steps === 0 && step === null) this.crashNow();
     else this.#world.time.after(500, () => this.#crashOnTimeout(incarnation));
   }
 
   #crashOnTimeout(incarnation: Incarnation): void {
-    if (this.#process === incarnation && this.#plannedCrash !== null) this.crash();
+    if (this.#process === incarnation && this.#plannedCrash !== null) this.crashNow();
   }
 
-  /** Cancels a planned crash. */
   heal(): void {
     this.#plannedCrash = null;
+    this.resume();
+  }
+
+  pickCoordinator(): number {
+    return 0;
+  }
+
+  failStore(): void {
+    if (this.#store.failure !== null) return;
+    const { spans, waitTracker, time, options } = this.#world;
+    this.#store.failure = "the disk is full";
+    spans.start("store", null);
+    waitTracker.faultStarted(null);
+    time.at(this.#world.drawFaultEnd(options.faults.storeFailureMaxMs), () => {
+      this.#store.failure = null;
+      spans.end("store", null);
+      waitTracker.faultEnded(null);
+    });
   }
 
   /** Suspends the latency bounds while the coordinator is unavailable. */
@@ -242,12 +269,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     // Nothing that the process does from now on has any effect. The process is torn down after the
     // turn.
     this.#hasCrashed = true;
-    this.#world.time.after(0, () => this.crash());
+    this.#world.time.after(0, () => this.crashNow());
     return false;
   }
 
-  /** Kills the process, unless it is already down. */
-  crash(): void {
+  /** Kills the process, unless it is already down, and schedules its restart. */
+  crashNow(): void {
     const incarnation = this.#process;
     if (incarnation === null) return;
     this.#world.counts.coordinatorCrashes++;
@@ -256,7 +283,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#gate = new PauseGate();
     this.#plannedCrash = null;
     this.#markUnavailable();
-    this.store.rollBack();
+    this.#store.rollBack();
     this.#world.undo(incarnation.batch);
     for (const heartbeat of incarnation.unsavedHeartbeats) heartbeat.isUnsaved = true;
     const isClean = this.#random.chance(0.5);
@@ -265,7 +292,13 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       else connection.break();
     }
     incarnation.links.end(isClean);
-    this.onCrash();
+    const { spans } = this.#world;
+    spans.end("pause", null);
+    spans.start("crash", null);
+    this.#world.restartCoordinator((stepMs) => {
+      spans.end("crash", null);
+      this.#startProcess(stepMs);
+    });
   }
 
   /** Reads the machine's clock as the process sees it. Clock steps apply at the next start. */
@@ -274,22 +307,30 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return wallMs + this.#world.time.nowMs - startedAtMs;
   }
 
+  sleep(): void {
+    if (!this.pause()) return;
+    const { time, options } = this.#world;
+    time.after(this.#faultRandom.between(0, options.faults.sleepMaxMs), () => this.resume());
+  }
+
   /** Suspends the machine. Returns false if it is already asleep or the process is down. */
-  sleep(): boolean {
+  pause(): boolean {
     if (this.#process === null || !this.#gate.pause()) return false;
     this.#world.counts.coordinatorSleeps++;
     this.#asleepSince = this.#world.time.nowMs;
     this.#markUnavailable();
+    this.#world.spans.start("pause", null);
     return true;
   }
 
   /** Resumes the machine. To members, this looks like a restart. */
-  wake(): void {
-    if (this.isAwake) return;
+  resume(): void {
+    if (!this.#gate.isPaused || this.#world.isCoordinatorPausedByPlan) return;
     this.#markAvailable();
     const sleptMs = this.#world.time.nowMs - this.#asleepSince;
-    this.#world.recordEvent({ event: "restart", at: this.clockMs, sleptMs });
+    this.#world.recordEvent({ event: "restart", at: this.#clockMs, sleptMs });
     this.#gate.resume();
+    this.#world.spans.end("pause", null);
   }
 
   // --- turns
@@ -340,7 +381,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       this.#world.waitTracker.recordCommit(batch);
       this.#process!.batch = [];
     }
-    this.operator.onCommitted(batch);
+    this.#operator.onCommitted(batch);
     this.#step("committed");
   }
 
@@ -353,8 +394,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   // --- requests
 
-  /** Accepts a participant's connection. Returns null if the process is down. */
-  accept(connection: RequestConnection): ConnectionEnd<Request> | null {
+  accept(_: number, connection: RequestConnection): ConnectionEnd<Request> | null {
     const incarnation = this.#process;
     if (incarnation === null) return null;
     return {
@@ -374,7 +414,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     };
   }
 
-  acceptOutbound(offer: OutboundOffer): void {
+  status(_: number, onReply: (members: readonly MemberSummary[]) => void): void {
+    const members = this.#gate.isPaused ? null : this.members;
+    if (members !== null) onReply(members);
+  }
+
+  acceptOutbound(_: number, offer: OutboundOffer): void {
     const incarnation = this.#process;
     if (incarnation === null) offer.connection.closeCaller();
     else this.#gate.run(() => incarnation.links.accept(offer));
@@ -382,19 +427,19 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   #handleRequest(core: Coordinator, connection: number, request: Request, now: Millis): void {
     const handle = () => core.request(connection, request, now);
-    this.#changes.observeRequest(request, this.store.lastSeq, this.clockMs, handle);
+    this.#changes.observeRequest(request, this.#store.lastSeq, this.#clockMs, handle);
   }
 
   // --- outbox
 
-  reply(connection: number, reply: Reply): void {
+  #reply(connection: number, reply: Reply): void {
     if (!this.#step("reply")) return;
     const { connections } = this.#process!;
     connections.get(connection)?.sendToCaller(reply);
     connections.delete(connection);
   }
 
-  connect(
+  #connect(
     id: MemberId,
     address: Address,
     session: string,
@@ -461,7 +506,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       event: "alive" as const,
       member,
       session,
-      at: this.clockMs,
+      at: this.#clockMs,
       isUnsaved: false,
     };
     this.#world.recordEvent(heartbeat);
@@ -469,12 +514,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#process!.unsavedHeartbeats.push(heartbeat);
   }
 
-  deliver(link: number, messages: readonly Message[]): void {
+  #deliver(link: number, messages: readonly Message[]): void {
     if (!this.#step("deliver")) return;
     this.#process!.links.deliver(link, messages);
   }
 
-  closeLink(link: number, reason: LinkCloseReason): void {
+  #closeLink(link: number, reason: LinkCloseReason): void {
     if (!this.#step("deliver")) return;
     const linkInfo = this.#process!.links.close(link, reason);
     if (linkInfo === undefined) return;
