@@ -103,6 +103,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   readonly counts = noPersistentFaultCounts();
   readonly planOutcomes = new PlanOutcomes();
   readonly makers: PersistentFactories;
+  readonly heartbeatMs = this.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   readonly net: SimulatedTcpNetwork;
   readonly waitTracker: WaitTracker;
   readonly coordinatorGroup: CoordinatorGroup;
@@ -226,7 +227,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** Returns the result of the run so far. */
   result(): PersistentSimulationResult {
-    const { tdMs, heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.options;
+    const { tdMs, offlineTimeoutMs = DEFAULT_OFFLINE_TIMEOUT_MS } = this.options;
     const isCommitted = (_: unknown, i: number) => !this.#undoneEvents.has(this.#events[i]!);
     const events = this.#undoneEvents.size === 0 ? this.#events : this.#events.filter(isCommitted);
     const eventTimes = this.#undoneEvents.size === 0
@@ -246,11 +247,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
         owners: this.#participants.map(({ member }) => member),
         waits: this.waitTracker.waits,
         tdMs,
-        heartbeatTimeoutMs: MISSED_HEARTBEATS * heartbeatMs,
-        offlineTimeoutMs: Math.max(
-          tdMs,
-          this.options.offlineTimeoutMs ?? DEFAULT_OFFLINE_TIMEOUT_MS,
-        ),
+        heartbeatTimeoutMs: MISSED_HEARTBEATS * this.heartbeatMs,
+        offlineTimeoutMs: Math.max(tdMs, offlineTimeoutMs),
         events,
         ...(terms === undefined ? {} : { terms }),
         isSettled: this.isOver && this.isHealed,

@@ -42,6 +42,8 @@ export interface PersistentWorld {
   readonly options: PersistentSimulationOptions;
   /** The real protocols, or those with a planted bug. */
   readonly makers: PersistentFactories;
+  /** The participants' heartbeat interval. */
+  readonly heartbeatMs: Millis;
   readonly time: VirtualTime;
   readonly spans: FaultSpans;
   readonly counts: PersistentFaultCounts;

@@ -1,6 +1,5 @@
 /** Runs the commands of a participant's process, and records their requests in the history. */
 
-import type { Millis } from "../../base/process.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import {
   isOutcomeUnknown,
@@ -56,7 +55,7 @@ export class SimulatedCommands {
       this.#execute({ ...command, type: sequence.command }, (outcome) => {
         const delayMs = outcome.ok ? null : sequence.failed(outcome, time.nowMs);
         if (delayMs === null) finish(outcome);
-        else this.#after(delayMs, attempt);
+        else this.#process.after(delayMs, attempt);
       });
     attempt();
   }
@@ -103,15 +102,11 @@ export class SimulatedCommands {
   #writeQueue(change: () => void, onDurable: () => void): void {
     const { random, world, step, whenRunning } = this.#process;
     step();
-    this.#after(random.between(0, world.options.syncMaxMs), () => {
+    this.#process.after(random.between(0, world.options.syncMaxMs), () => {
       change();
       step();
       whenRunning(onDurable);
     });
-  }
-
-  #after(delayMs: Millis, action: () => void): void {
-    this.#process.world.time.after(delayMs, () => this.#process.whenRunning(action));
   }
 
   #execute(command: ParticipantCommand, onOutcome: OnOutcome): void {

@@ -15,7 +15,6 @@ import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../prot
 import type { Timeline } from "../protocol/store_history.ts";
 import { ChangeObserver } from "./change_observer.ts";
 import { type CoordinatorGroup, MAX_STEPS_BEFORE_CRASH } from "./coordinator_group.ts";
-import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import { overriddenLimits } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type {
@@ -363,7 +362,7 @@ export class SimulatedCoordinator implements CoordinatorGroup {
 
   /** Marks the heartbeats as saved, unless the store is failing or has just failed. */
   #saveHeartbeats(incarnation: Incarnation): void {
-    const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#world;
+    const { time, heartbeatMs } = this.#world;
     const sinceFailureMs = time.nowMs - incarnation.failedAtMs;
     if (this.#hasCrashed || sinceFailureMs <= CATCH_UP_HEARTBEATS * heartbeatMs) return;
     incarnation.unsavedHeartbeats = [];

@@ -10,7 +10,6 @@ import { isOutbound } from "../protocol/outbound_address.ts";
 import { cancelsAttempt, OutboundMatcher } from "../protocol/outbound_delivery.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { ConnectionRefusal } from "./firewalls.ts";
-import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
@@ -176,7 +175,7 @@ export class SimulatedLinks {
   }
 
   #after(heartbeats: number, action: () => void): void {
-    const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#world;
+    const { time, heartbeatMs } = this.#world;
     time.after(heartbeats * heartbeatMs, () => this.#host.whenRunning(action));
   }
 

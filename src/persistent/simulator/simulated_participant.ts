@@ -17,7 +17,6 @@ import { nextQueuedRequest, queueName, requestInDoubt } from "../protocol/partic
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { BlockMode } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
-import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import { type OutcomeKind, SimulatedCommands } from "./simulated_commands.ts";
 import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
@@ -70,7 +69,6 @@ export class SimulatedParticipant implements MachineIdentity {
   #process: Incarnation | null = null;
   #requestCount = 0;
   #linkCount = 0;
-  readonly #heartbeatMs: Millis;
   /** How connections to each of the machine's earlier addresses are blocked. */
   readonly #blockModeByOldHost = new Map<string, BlockMode>();
   /** How connections to the current address are blocked, if the machine is behind NAT. */
@@ -107,7 +105,6 @@ export class SimulatedParticipant implements MachineIdentity {
     this.id = id;
     this.member = member;
     this.#disk = new ParticipantDisk(world, random, machineNumber, () => this.#onSynced());
-    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   }
 
   /** The participant's own view of its state; null while the process is down. */
@@ -216,8 +213,8 @@ export class SimulatedParticipant implements MachineIdentity {
       world: this.#world,
       random: this.#random,
       machineNumber: this.machineNumber,
-      heartbeatMs: this.#heartbeatMs,
       whenRunning: (action) => gate.run(action),
+      after: (delayMs, action) => this.#world.time.after(delayMs, () => gate.run(action)),
     };
     const core = makers.makeParticipant(this.id, this.#disk.durableState, heartbeatMs);
     const requests = new SimulatedRequests(source);
@@ -356,16 +353,12 @@ export class SimulatedParticipant implements MachineIdentity {
 
   /** Stands for a real host's timeout on the coordinator's heartbeats. */
   #scheduleIdleCheck(incarnation: Incarnation): void {
-    this.#world.time.after(
-      IDLE_CHECK_HEARTBEATS * this.#heartbeatMs,
-      () =>
-        incarnation.gate.run(() => {
-          for (const [link, { isBroken }] of incarnation.links) {
-            if (isBroken) this.#closeLink(incarnation, link);
-          }
-          this.#scheduleIdleCheck(incarnation);
-        }),
-    );
+    incarnation.source.after(IDLE_CHECK_HEARTBEATS * this.#world.heartbeatMs, () => {
+      for (const [link, { isBroken }] of incarnation.links) {
+        if (isBroken) this.#closeLink(incarnation, link);
+      }
+      this.#scheduleIdleCheck(incarnation);
+    });
   }
 
   #makeRoute(incarnation: Incarnation, port: number, isJoin: boolean): SimulatedRoute {
@@ -506,7 +499,7 @@ export class SimulatedParticipant implements MachineIdentity {
    */
   #acknowledgeSoon(incarnation: Incarnation): void {
     if (this.#random.chance(0.5)) return this.#acknowledge(incarnation);
-    this.#world.time.after(1, () => incarnation.gate.run(() => this.#acknowledge(incarnation)));
+    incarnation.source.after(1, () => this.#acknowledge(incarnation));
   }
 
   #acknowledge(incarnation: Incarnation): void {

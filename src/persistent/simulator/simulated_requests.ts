@@ -48,9 +48,10 @@ export interface RequestSource {
   readonly world: PersistentWorld;
   readonly random: Random;
   readonly machineNumber: MemberNumber;
-  readonly heartbeatMs: Millis;
   /** Runs an action as soon as the process isn't paused, or never if it crashes first. */
   whenRunning(action: () => void): void;
+  /** Calls `whenRunning` after a delay. */
+  after(delayMs: Millis, action: () => void): void;
 }
 
 /** Sends the requests of one process. */
@@ -144,8 +145,8 @@ class SimulatedClient {
   #endDelay: (() => void) | null = null;
 
   constructor(source: RequestSource, selector: CoordinatorSelector, isSingleRound: boolean) {
-    const { time } = source.world;
-    const timeoutMs = REQUEST_TIMEOUT_HEARTBEATS * source.heartbeatMs;
+    const { time, heartbeatMs } = source.world;
+    const timeoutMs = REQUEST_TIMEOUT_HEARTBEATS * heartbeatMs;
     this.#source = source;
     this.#world = source.world;
     this.#selector = selector;
@@ -242,14 +243,14 @@ class SimulatedClient {
   #setTimer({ unanswered: [oldest] }: Channel): void {
     if (oldest === undefined) return;
     const waitingSince = Math.max(oldest.sentAt, this.#retries.progressAt);
-    this.#timer.fireBy(waitingSince + this.#source.heartbeatMs + TIME_RESOLUTION_MS);
+    this.#timer.fireBy(waitingSince + this.#world.heartbeatMs + TIME_RESOLUTION_MS);
   }
 
   #checkTimeout(): void {
     const channel = this.#channel;
     const sentAt = channel?.unanswered[0]?.sentAt;
     if (channel === null || sentAt === undefined) return;
-    const { machineNumber, heartbeatMs, world: { time, waitTracker } } = this.#source;
+    const { machineNumber, world: { time, heartbeatMs, waitTracker } } = this.#source;
     if (this.#retries.exceededTimeout(sentAt, heartbeatMs, time.nowMs) === null) {
       return this.#setTimer(channel);
     }
@@ -265,11 +266,10 @@ class SimulatedClient {
     const isCancelled = isDelayed && this.#source.random.chance(0.5); // As with Ctrl-C.
     if (delayMs === null || isCancelled) return this.#abandon();
     this.#isBackingOff = true;
-    time.after(delayMs, () =>
-      this.#source.whenRunning(() => {
-        this.#isBackingOff = false;
-        this.#sendPending();
-      }));
+    this.#source.after(delayMs, () => {
+      this.#isBackingOff = false;
+      this.#sendPending();
+    });
   }
 
   // --- faults
@@ -307,7 +307,7 @@ class SimulatedClient {
 
   /** Delivers a retry of a request, some time after it was granted. */
   #sendDuplicate(retry: Request): void {
-    this.#world.time.after(this.#source.random.between(0, this.#source.heartbeatMs), () => {
+    this.#world.time.after(this.#source.random.between(0, this.#world.heartbeatMs), () => {
       this.#world.counts.repeated++;
       this.#connect(this.#selector.current, IGNORE_REPLY).sendToCallee(retry);
     });

@@ -78,21 +78,18 @@ export class SimulatedRoute {
     this.#outage = this.#schedule = null;
   }
 
-  #after(delayMs: Millis, action: () => void): void {
-    this.#process.world.time.after(delayMs, () => this.#process.whenRunning(action));
-  }
-
   // --- diagnosing an outage
 
   #schedulePoll(outage: Outage): void {
-    this.#after(outage.pollDelayMs * this.#process.heartbeatMs / DEFAULT_HEARTBEAT_MS, () => {
+    const { world, after } = this.#process;
+    after(outage.pollDelayMs * world.heartbeatMs / DEFAULT_HEARTBEAT_MS, () => {
       if (this.#outage === outage) this.update();
       if (this.#outage === outage) this.#poll(outage);
     });
   }
 
   #poll(outage: Outage): void {
-    const { core, machine, world, heartbeatMs, whenRunning } = this.#process;
+    const { core, machine, world, whenRunning, after } = this.#process;
     const { stateVersion } = core;
     let isPending = true;
     outage.startPoll();
@@ -104,7 +101,7 @@ export class SimulatedRoute {
         if (core.stateVersion !== stateVersion) this.#schedulePoll(outage);
         else if (this.#outage === outage) this.#repair(outage, member!.address);
       }));
-    this.#after(STATUS_TIMEOUT_HEARTBEATS * heartbeatMs, () => {
+    after(STATUS_TIMEOUT_HEARTBEATS * world.heartbeatMs, () => {
       if (!isPending) return;
       isPending = false;
       outage.clearSuspicion();
@@ -150,11 +147,11 @@ export class SimulatedRoute {
   // --- the outbound connection
 
   #connectOutbound(): void {
-    const { core, world: { time }, heartbeatMs, whenRunning, serve } = this.#process;
+    const { core, world: { time, heartbeatMs }, whenRunning, after, serve } = this.#process;
     const schedule = this.#schedule;
     if (schedule === null || !core.isListening) return;
     const address = schedule.startAttempt();
-    const retryAfter = (delayMs: Millis) => this.#after(delayMs, () => this.#connectOutbound());
+    const retryAfter = (delayMs: Millis) => after(delayMs, () => this.#connectOutbound());
     let link: ConnectionEnd<Delivery> | null = null;
     let hasFailed = false;
     const failUnlessOpen = () => {
@@ -175,7 +172,7 @@ export class SimulatedRoute {
         }),
       closed: () => whenRunning(() => link === null ? failUnlessOpen() : link.closed()),
     });
-    this.#after(CONNECT_TIMEOUT_HEARTBEATS * heartbeatMs, failUnlessOpen);
+    after(CONNECT_TIMEOUT_HEARTBEATS * heartbeatMs, failUnlessOpen);
   }
 
   #offerConnection(

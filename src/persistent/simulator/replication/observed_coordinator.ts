@@ -9,7 +9,6 @@ import type { Coordinator, CoordinatorOptions } from "../../protocol/coordinator
 import type { CoordinatorOutbox, MessageLog } from "../../protocol/message_log.ts";
 import type { MemberId } from "../../protocol/messages.ts";
 import { ChangeObserver } from "../change_observer.ts";
-import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { TermTracker, TrackedTerm } from "./term_tracker.ts";
 
@@ -34,7 +33,6 @@ export class ObservedCoordinator {
   /** The wrapped coordinator, which the term drives. */
   readonly coordinator: Coordinator;
   readonly #context: ObserverContext;
-  readonly #heartbeatMs: Millis;
   readonly #changes: ChangeObserver;
   /** The member and session of each open delivery connection. */
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
@@ -58,9 +56,8 @@ export class ObservedCoordinator {
       () => this.#clampToTermClock(this.#time),
       (event, isCommittedBy) => termTracker.grant(term, event, isCommittedBy),
     );
-    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
     this.#time = time;
-    this.#nextTickAt = time + this.#heartbeatMs;
+    this.#nextTickAt = time + world.heartbeatMs;
     if (this.#isCurrentLeader) {
       world.recordEvent({ event: "restart", at: this.#clampToTermClock(time) });
     }
@@ -104,7 +101,7 @@ export class ObservedCoordinator {
       },
       tick: (time) => {
         this.#changes.observeTick(() => core.tick(this.#advanceTo(time)));
-        if (time >= this.#nextTickAt) this.#nextTickAt = time + this.#heartbeatMs;
+        if (time >= this.#nextTickAt) this.#nextTickAt = time + this.#context.world.heartbeatMs;
       },
       endTurn: (time) => {
         for (const heartbeat of this.#unsavedHeartbeats) heartbeat.isUnsaved = false;
@@ -162,7 +159,7 @@ export class ObservedCoordinator {
    */
   #advanceTo(time: Millis): Millis {
     const isLate = time > this.#time &&
-      time > this.#nextTickAt + LATE_TICK_HEARTBEATS * this.#heartbeatMs;
+      time > this.#nextTickAt + LATE_TICK_HEARTBEATS * this.#context.world.heartbeatMs;
     if (isLate && this.#isCurrentLeader) {
       const sleptMs = Math.floor(time - this.#time);
       this.#context.world.recordEvent({

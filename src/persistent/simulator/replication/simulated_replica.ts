@@ -20,11 +20,8 @@ import { Replica, REPLICA_PARTS, type ReplicaParts } from "../../protocol/replic
 import type { RecoveryPlan } from "../../protocol/replication/store_reader.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
 import { PendingRequests, type RequestBudget } from "../../protocol/request_backpressure.ts";
-import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
-import {
-  overriddenLimits,
-  type PersistentSimulationOptions,
-} from "../persistent_simulation_options.ts";
+import { overriddenLimits } from "../persistent_simulation_options.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
 import { ObservedCoordinator } from "./observed_coordinator.ts";
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
@@ -122,7 +119,7 @@ export class SimulatedReplica implements TermProcess {
         pushPauseMs,
         seed: cluster.random.uint32(),
         limits: overriddenLimits(options),
-        replication: replicationLimits(options),
+        replication: replicationLimits(cluster.world),
       },
       {
         call: (callId, call) => this.#call(callId, call),
@@ -303,7 +300,7 @@ export class SimulatedReplica implements TermProcess {
 
   /** Handles a participant's request. */
   handleRequest(requester: Requester): void {
-    const { heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.#cluster.world.options;
+    const { heartbeatMs } = this.#cluster.world;
     this.#route(requester, new ClientRouting(this.now() + LEADER_WAIT_HEARTBEATS * heartbeatMs));
   }
 
@@ -369,9 +366,8 @@ export class SimulatedReplica implements TermProcess {
  * longer than most runs. Simulated participants wait one heartbeat interval for a reply, so a pause
  * of that length must be detected.
  */
-function replicationLimits(options: PersistentSimulationOptions): ReplicationLimits {
+function replicationLimits({ options, heartbeatMs }: PersistentWorld): ReplicationLimits {
   const replyCapacity = Math.max(1024, 8 * options.participants * options.messages);
-  const heartbeatMs = options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   const limits = {
     ...REPLICATION_LIMITS,
     pauseCheckMs: heartbeatMs / 2,
