@@ -11,20 +11,14 @@ import {
   type Link,
   scheduleFaults,
 } from "../../simulation/simulator/fault_schedule.ts";
-import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import { NO_FAULTS, zeroFaultCounts } from "../../simulation/simulator/faults.ts";
 import type { PlanOutcomes } from "../../simulation/simulator/plan_outcomes.ts";
-import {
-  type PlannedEvents,
-  PlannedLinkFaults,
-} from "../../simulation/simulator/planned_events.ts";
+import { PlannedLinkFaults, resolvePlan } from "../../simulation/simulator/planned_events.ts";
 import { regionLinks } from "../../simulation/simulator/regions.ts";
 import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
-import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { MAX_UDP_BYTES } from "../wire/gossip_messages.ts";
-import type { GossipFaultCounts } from "./gossip_faults.ts";
-import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
+import type { GossipWorld } from "./gossip_world.ts";
 
 /** The labels of the network's PRNG streams, distinct from the simulation's. */
 const RANDOM_STREAMS = {
@@ -53,10 +47,7 @@ const TRIPS_TO_CONNECT = 2;
 export const MAX_CONNECTION_OUTAGE_MS: Millis = 500;
 
 export class GossipNetwork {
-  readonly #options: GossipSimulationOptions;
-  readonly #time: VirtualTime;
-  readonly #counts: GossipFaultCounts;
-  readonly #spans: FaultSpans;
+  readonly #world: GossipWorld;
   readonly #datagrams: SimulatedNetwork;
   readonly #connections: SimulatedNetwork;
   /** Datagrams and connections share the planned drops, so that each drop happens once. */
@@ -78,24 +69,15 @@ export class GossipNetwork {
   /** While true, even the residual loss is off. */
   isLossless = false;
 
-  constructor(
-    options: GossipSimulationOptions,
-    plan: PlannedEvents,
-    planOutcomes: PlanOutcomes,
-    time: VirtualTime,
-    counts: GossipFaultCounts,
-    spans: FaultSpans,
-    onInvariantViolation: (description: string) => void,
-  ) {
+  constructor(world: GossipWorld, planOutcomes: PlanOutcomes) {
+    const { options, counts } = world;
+    const plan = resolvePlan(options);
     const faults = { ...NO_FAULTS, ...options.faults };
     const size = options.nodes + faults.nameConflicts + faults.transientNodes;
     const links = regionLinks(options.regions);
     const planWithoutDrops = { ...plan, dropPlan: [] };
     this.#plannedDrops = new PlannedLinkFaults(plan, planOutcomes);
-    this.#options = options;
-    this.#time = time;
-    this.#counts = counts;
-    this.#spans = spans;
+    this.#world = world;
     this.#reorderDetector = new ReorderDetector(size);
     this.#datagrams = new SimulatedNetwork({
       size,
@@ -106,7 +88,7 @@ export class GossipNetwork {
       random: randomStream(options, RANDOM_STREAMS.datagrams),
       attacker: {
         random: randomStream(options, RANDOM_STREAMS.attacker),
-        onDefect: onInvariantViolation,
+        onDefect: (description) => world.reportDefect(description),
       },
     });
     this.#machineCount = size;
@@ -151,16 +133,16 @@ export class GossipNetwork {
    */
   transmit(from: ProcessId, to: ProcessId, bytes: number, onArrival: () => boolean): Millis | null {
     if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, onArrival);
-    this.#counts.overTcp++;
+    this.#world.counts.overTcp++;
     const isBroken = this.isRejected(from, to) || this.#drawConnectionBreak(from);
     const tripMs = isBroken ? null : this.#drawConnectionDelayMs(from, to);
     if (tripMs === null) {
-      this.#counts.overTcpLost++;
+      this.#world.counts.overTcpLost++;
       return null;
     }
     const delayMs = (1 + TRIPS_TO_CONNECT) * tripMs + bytes / CONNECTION_BYTES_PER_MS;
     return this.#deliverAfter(delayMs, () => {
-      if (!onArrival()) this.#counts.overTcpLost++;
+      if (!onArrival()) this.#world.counts.overTcpLost++;
     });
   }
 
@@ -172,18 +154,18 @@ export class GossipNetwork {
 
   /** Schedules the clogs and cuts of the fault period. */
   scheduleFaults(random: Random): void {
-    const { nodes, faults, faultPeriodMs } = this.#options;
+    const { nodes, faults, faultPeriodMs } = this.#world.options;
     // The simulation schedules crashes and pauses itself.
     const networkFaults = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
     for (const fault of scheduleFaults(networkFaults, nodes, faultPeriodMs, random)) {
-      this.#time.at(fault.at / 1000, () => this.#startFault(fault));
+      this.#world.time.at(fault.at / 1000, () => this.#startFault(fault));
     }
     if (nodes < 2) return;
     for (let i = 0; i < faults.linkCuts; i++) {
       const links = drawLinkCut(nodes, random);
       const durationMs = random.between(0, faults.partitionMaxMs);
-      this.#time.at(random.between(0, faultPeriodMs), () => {
-        this.cutUntil(links, this.#time.nowMs + durationMs);
+      this.#world.time.at(random.between(0, faultPeriodMs), () => {
+        this.cutUntil(links, this.#world.time.nowMs + durationMs);
       });
     }
   }
@@ -198,7 +180,7 @@ export class GossipNetwork {
   #startFault(fault: Fault): void {
     if (fault.kind === "partition") this.cutUntil(fault.links, fault.end / 1000);
     else if (fault.kind === "clog") {
-      this.#spans.addLinkFault("clog", fault.links, fault.end / 1000);
+      this.#world.spans.addLinkFault("clog", fault.links, fault.end / 1000);
       for (const { from, to } of fault.links) {
         this.#datagrams.clog(from, to, fault.end);
         this.#connections.clog(from, to, fault.end);
@@ -209,10 +191,10 @@ export class GossipNetwork {
   /** Cuts these links until `endMs`, or until the fault period ends. */
   cutUntil(links: readonly Link[], endMs: Millis): void {
     if (this.#isHealed) return;
-    const restoreAtMs = Math.min(this.#options.faultPeriodMs, endMs);
-    this.#counts.partitions++;
-    this.#spans.addLinkFault("cut", links, restoreAtMs);
-    this.#time.at(restoreAtMs, this.block(links));
+    const restoreAtMs = Math.min(this.#world.options.faultPeriodMs, endMs);
+    this.#world.counts.partitions++;
+    this.#world.spans.addLinkFault("cut", links, restoreAtMs);
+    this.#world.time.at(restoreAtMs, this.block(links));
   }
 
   /**
@@ -225,7 +207,7 @@ export class GossipNetwork {
   }
 
   #drawBlockingMode(): BlockingMode {
-    const { rejectRate } = this.#options.faults;
+    const { rejectRate } = this.#world.options.faults;
     return rejectRate > 0 && this.#rejectRandom.chance(rejectRate) ? "reject" : "drop";
   }
 
@@ -249,9 +231,9 @@ export class GossipNetwork {
    * for a short time.
    */
   #drawConnectionBreak(from: ProcessId): boolean {
-    const { nowMs } = this.#time;
+    const { nowMs } = this.#world.time;
     if (nowMs < (this.#brokenUntil.get(from) ?? 0)) return true;
-    if (!this.#breakRandom.chance(this.#options.faults.brokenConnectionRate)) return false;
+    if (!this.#breakRandom.chance(this.#world.options.faults.brokenConnectionRate)) return false;
     this.#brokenUntil.set(from, nowMs + this.#breakRandom.between(0, MAX_CONNECTION_OUTAGE_MS));
     return true;
   }
@@ -259,32 +241,34 @@ export class GossipNetwork {
   /** Returns a connection's one-way delay; null if there is no route, or after a planned drop. */
   #drawConnectionDelayMs(from: ProcessId, to: ProcessId): Millis | null {
     let delayMs: Millis | null = null;
-    this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
-      delayMs = arrivalUs / 1000 - this.#time.nowMs;
+    this.#connections.transmit(from, to, this.#world.time.now, (arrivalUs) => {
+      delayMs = arrivalUs / 1000 - this.#world.time.nowMs;
     });
-    return this.#plannedDrops.shouldDrop(from, to, this.#nowUs) ? null : delayMs;
+    return this.#plannedDrops.shouldDrop(from, to, this.#world.time.now) ? null : delayMs;
   }
 
   #transmitDatagram(from: ProcessId, to: ProcessId, onArrival: () => boolean): Millis | null {
     if (
       this.#isHealed && !this.isLossless &&
-      this.#residualLossRandom.chance(this.#options.faults.residualLossRate)
+      this.#residualLossRandom.chance(this.#world.options.faults.residualLossRate)
     ) {
-      this.#counts.lost++;
+      this.#world.counts.lost++;
       return null;
     }
     const sendIndex = this.#reorderDetector.nextNumber();
-    const isDropped = this.#plannedDrops.shouldDrop(from, to, this.#nowUs);
+    const isDropped = this.#plannedDrops.shouldDrop(from, to, this.#world.time.now);
     let arrivesAtMs: Millis | null = null;
     // The delay is drawn even for a dropped datagram, so that later datagrams keep their draws.
-    this.#datagrams.transmit(from, to, this.#nowUs, (arrivalUs, isDuplicate) => {
+    this.#datagrams.transmit(from, to, this.#world.time.now, (arrivalUs, isDuplicate) => {
       if (isDropped) {
-        if (!isDuplicate) this.#counts.lost++;
+        if (!isDuplicate) this.#world.counts.lost++;
         return;
       }
       arrivesAtMs ??= arrivalUs / 1000;
-      this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, () => {
-        if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.#counts.reordered++;
+      this.#deliverAfter(arrivalUs / 1000 - this.#world.time.nowMs, () => {
+        if (this.#reorderDetector.recordArrival(sendIndex, from, to)) {
+          this.#world.counts.reordered++;
+        }
         onArrival();
       });
     });
@@ -294,14 +278,10 @@ export class GossipNetwork {
   /** Schedules an arrival, and returns its time. */
   #deliverAfter(delayMs: Millis, action: () => void): Millis {
     this.#inFlightCount++;
-    this.#time.after(delayMs, () => {
+    this.#world.time.after(delayMs, () => {
       this.#inFlightCount--;
       action();
     });
-    return this.#time.nowMs + delayMs;
-  }
-
-  get #nowUs(): number {
-    return Math.round(this.#time.nowMs * 1000);
+    return this.#world.time.nowMs + delayMs;
   }
 }

@@ -2,44 +2,31 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
+import type { GossipWorld } from "./gossip_world.ts";
+import type { SimulatedGossipNode } from "./simulated_gossip_node.ts";
 
 /** Characters of one, two, three and four bytes in UTF-8. */
 const FILLER_CHARACTERS = ["o", "é", "–", "🙂"] as const;
 
-interface RumorSource {
-  readonly self: number;
-  say(text: string): void;
-  sayWhenRunning(text: string, onStart: () => void): void;
-}
-
 export class SimulatedGossipUser {
-  readonly #options: GossipSimulationOptions;
-  readonly #time: VirtualTime;
+  readonly #world: GossipWorld;
   readonly #random: Random;
-  readonly #node: RumorSource;
+  readonly #node: SimulatedGossipNode;
   #rumorCount = 0;
 
-  constructor(
-    options: GossipSimulationOptions,
-    time: VirtualTime,
-    random: Random,
-    node: RumorSource,
-  ) {
-    this.#options = options;
-    this.#time = time;
+  constructor(world: GossipWorld, random: Random, node: SimulatedGossipNode) {
+    this.#world = world;
     this.#random = random;
     this.#node = node;
   }
 
   /** Starts rumors at random intervals until `endMs`. */
   startRumorsUntil(endMs: Millis): void {
-    const { meanRumorIntervalMs } = this.#options;
+    const { meanRumorIntervalMs } = this.#world.options;
     if (meanRumorIntervalMs === null) return;
     const pauseMs = this.#random.exponential(meanRumorIntervalMs);
-    if (this.#time.nowMs + pauseMs >= endMs) return;
-    this.#time.after(pauseMs, () => {
+    if (this.#world.time.nowMs + pauseMs >= endMs) return;
+    this.#world.time.after(pauseMs, () => {
       this.startRumors();
       this.startRumorsUntil(endMs);
     });
@@ -48,12 +35,12 @@ export class SimulatedGossipUser {
   /** Starts the user's last rumors, including a large one if the run has large rumors. */
   startLastRumors(): void {
     this.startRumors();
-    if (this.#options.largeRate > 0) this.#node.say(this.#createText(1));
+    if (this.#world.options.largeRate > 0) this.#node.say(this.#createText(1));
   }
 
   /** Starts one rumor, or a burst of them. */
   startRumors(): void {
-    const { burstRate, burstMax } = this.#options;
+    const { burstRate, burstMax } = this.#world.options;
     const rumorCount = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
     for (let i = 0; i < rumorCount; i++) this.#node.say(this.#createText());
   }
@@ -68,8 +55,8 @@ export class SimulatedGossipUser {
   }
 
   /** Returns a unique text. */
-  #createText(largeRate = this.#options.largeRate): string {
-    const { largeMaxChars } = this.#options;
+  #createText(largeRate = this.#world.options.largeRate): string {
+    const { largeMaxChars } = this.#world.options;
     const prefix = this.#createShortText();
     if (!this.#random.chance(largeRate)) return prefix;
     const filler = this.#random.pick(FILLER_CHARACTERS);

@@ -8,7 +8,6 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
-import type { Entry } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import {
@@ -18,6 +17,7 @@ import {
   StreamStates,
   type WriteCall,
 } from "./stream_states.ts";
+import type { TermTracker } from "./term_tracker.ts";
 
 /** The sync interval of servers that don't sync each write. */
 const SYNC_INTERVAL_MS: Millis = 120_000;
@@ -42,19 +42,12 @@ export interface IncomingCall<Type = WriteCall | ReadCall> {
   answer(outcome: unknown): void;
 }
 
-/** Observes what the servers store. */
-export interface StreamObserver {
-  onStored(entry: Entry): void;
-  /** The entries after `index` were lost, although they had been acknowledged. */
-  onLostAfter(index: number): void;
-}
-
 export class SimulatedServers {
   readonly all: readonly Server[];
   readonly states = new StreamStates();
   readonly #world: PersistentWorld;
   readonly #random: Random;
-  readonly #observer: StreamObserver;
+  readonly #termTracker: TermTracker;
   /** Null during an election, and without a majority. */
   #leader: Server | null;
   /** Increases with each change that cancels an election or the leader's pending writes. */
@@ -67,10 +60,10 @@ export class SimulatedServers {
   #fullUntil: Millis = 0;
   #isHealed = false;
 
-  constructor(world: PersistentWorld, random: Random, observer: StreamObserver) {
+  constructor(world: PersistentWorld, random: Random, termTracker: TermTracker) {
     this.#world = world;
     this.#random = random;
-    this.#observer = observer;
+    this.#termTracker = termTracker;
     const server = { outage: null, crashCount: 0, behindSince: 0, behindUntil: 0 };
     this.all = Array.from({ length: world.options.servers! }, () => ({ ...server }));
     this.#leader = this.all[0]!;
@@ -169,7 +162,7 @@ export class SimulatedServers {
     const outcome = this.states.write(call, time.nowMs);
     if (call.type === "append" && outcome === true) {
       if (hasFailed) counts.lateAppends++;
-      this.#observer.onStored({ ...call.entry, index: this.states.latest.stream!.last });
+      this.#termTracker.onStored({ ...call.entry, index: this.states.latest.stream!.last });
     }
     return outcome;
   }
@@ -195,7 +188,7 @@ export class SimulatedServers {
     }
     if (options.faults.isSynced) return;
     this.states.rollBackTo(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
-    this.#observer.onLostAfter(this.states.latest.stream?.last ?? 0);
+    this.#termTracker.onLostAfter(this.states.latest.stream?.last ?? 0);
   }
 
   /** Makes writes fail until `until`. */

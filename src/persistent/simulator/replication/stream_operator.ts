@@ -26,7 +26,6 @@ import {
   type StreamState,
   type StreamStates,
 } from "./stream_states.ts";
-import type { OperatorObserver } from "./term_tracker.ts";
 
 /** The probability that the operator kills all coordinators after an action. */
 const KILL_PROBABILITY = 0.4;
@@ -54,7 +53,7 @@ export interface OperatedCoordinators {
   isolateLeader(): void;
 }
 
-export class StreamOperator implements OperatorObserver {
+export class StreamOperator {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #states: StreamStates;
@@ -110,8 +109,9 @@ export class StreamOperator implements OperatorObserver {
     }
   }
 
-  // --- OperatorObserver
+  // --- used by the term tracker
 
+  /** Returns whether the operator's actions explain a loss of the stream's tail before this entry. */
   excusesLoss({ index }: Entry, isRecorded: boolean): boolean {
     const { counts } = this.#world;
     const stream = this.#states.latest.stream!;
@@ -144,6 +144,7 @@ export class StreamOperator implements OperatorObserver {
     if (followUp !== null && this.#now < this.#world.options.faultPeriodMs) followUp();
   }
 
+  /** Returns whether the bucket shows that the store had advanced beyond `position`. */
   isBucketAhead(position: StreamPosition): boolean {
     const latest = this.#latestBucketPosition;
     // A coordinator that is starting must read the bucket. A running coordinator continues even if
@@ -152,6 +153,7 @@ export class StreamOperator implements OperatorObserver {
     return isBucketRead && latest !== null && latest.time > position.time;
   }
 
+  /** Called when the store has been rolled back to a state that may be missing some messages. */
   onRestored(lastSeq: number): void {
     let first = 1;
     for (const { messages } of readAllEntries(this.#states.latest.stream!)) {

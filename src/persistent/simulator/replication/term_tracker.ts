@@ -12,7 +12,7 @@ import {
 } from "../../protocol/replication/entries.ts";
 import type { RecoveryPlan } from "../../protocol/replication/store_reader.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
-import type { StreamObserver } from "./simulated_servers.ts";
+import type { StreamOperator } from "./stream_operator.ts";
 
 /** A term, from the moment that a coordinator proposes it. */
 export interface TrackedTerm {
@@ -50,22 +50,7 @@ interface PendingGrant {
   readonly isCommittedBy: (entry: Entry) => boolean;
 }
 
-/** The tracker's view of the operator. */
-export interface OperatorObserver {
-  /**
-   * Returns whether the operator's actions explain a loss of the stream's tail before this entry.
-   */
-  excusesLoss(entry: Entry, isRecorded: boolean): boolean;
-  /** Returns whether the bucket shows that the store had advanced beyond `position`. */
-  isBucketAhead(position: StreamPosition): boolean;
-  /**
-   * Called when the store has been rolled back to a state that may be missing some of its messages.
-   */
-  onRestored(lastSeq: number): void;
-  onStored(entry: Entry): void;
-}
-
-export class TermTracker implements StreamObserver {
+export class TermTracker {
   readonly #world: PersistentWorld;
   readonly #proposedTerms = new Map<string, TrackedTerm>();
   /** The terms whose first entry is stored, each with the time at which that entry was stored. */
@@ -76,7 +61,7 @@ export class TermTracker implements StreamObserver {
   readonly #entries: StoredEntry[] = [];
   #lastChange: PersistentEvent | null = null;
   /** The operator, which is notified of each stored entry. */
-  operator: OperatorObserver | null = null;
+  operator: StreamOperator | null = null;
 
   constructor(world: PersistentWorld) {
     this.#world = world;
@@ -175,7 +160,7 @@ export class TermTracker implements StreamObserver {
    * because a coordinator may still remember entries that the stream has lost. The checkers accept
    * a loss only if an operator action explains it.
    */
-  #recordRollback({ state, loss }: RecoveryPlan, operator: OperatorObserver): void {
+  #recordRollback({ state, loss }: RecoveryPlan, operator: StreamOperator): void {
     const recoveredEntry = this.#entries.findLast(({ position, term }) =>
       term === state.term && position.answered === state.answered && position.time <= state.time
     );
@@ -189,6 +174,7 @@ export class TermTracker implements StreamObserver {
     operator.onRestored(state.lastSeq);
   }
 
+  /** Called when the entries after `index` were lost, although they had been acknowledged. */
   onLostAfter(index: number): void {
     this.#world.undo(this.#eventsByEntry.splice(index).flat());
   }
