@@ -4,15 +4,12 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Random } from "../../base/random.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
 import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import type { PersistentFault } from "../history/ring_history.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
 import { isBenignNetwork, longestRoundTripMs, plannedHoldMs } from "./ring_bounds.ts";
-import type { RingFaultInjector } from "./ring_fault_injector.ts";
-import type { RingWorld } from "./ring_world.ts";
-import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+import { RingFaultInjector } from "./ring_fault_injector.ts";
 
 /**
  * The ring must have adapted to the fault after this many leases. A holder may lose its lease, its
@@ -34,31 +31,15 @@ const MAX_WAIT_LEASES = 3;
 const FAULT_MODES = ["deaf", "deaf", "deaf", "mute", "random-links", "link", "link"] as const;
 
 /** Cuts a minority's links, and records the nodes' state just before healing. */
-export class RingMinorityFault {
-  readonly #world: RingWorld;
-  readonly #nodes: readonly SimulatedRingNode[];
-  readonly #injector: RingFaultInjector;
-  readonly #random: Random;
+export class RingMinorityFault extends RingFaultInjector {
   #links: readonly Link[] = [];
   #healthyNodes: readonly ProcessId[] = [];
   /** When the fault started; null if it hasn't, or if the ring had no token by then. */
   #startedAt: Millis | null = null;
 
-  constructor(
-    world: RingWorld,
-    nodes: readonly SimulatedRingNode[],
-    injector: RingFaultInjector,
-    random: Random,
-  ) {
-    this.#world = world;
-    this.#nodes = nodes;
-    this.#injector = injector;
-    this.#random = random;
-  }
-
   /** Schedules the fault, if the run has one. */
   schedule(): void {
-    const { time, options: { nodes, faults: { oneWayPartitionMs }, faultPeriodMs } } = this.#world;
+    const { time, options: { nodes, faults: { oneWayPartitionMs }, faultPeriodMs } } = this.world;
     if (oneWayPartitionMs === 0 || nodes < 3) return;
     time.at(Math.max(0, faultPeriodMs - oneWayPartitionMs), () => this.#start());
   }
@@ -68,7 +49,7 @@ export class RingMinorityFault {
    * just before healing.
    */
   outcome(faults: readonly FaultSpan[]): PersistentFault | null {
-    const { time, options } = this.#world;
+    const { time, options } = this.world;
     const startedAt = this.#startedAt;
     if (startedAt === null || !isBenignNetwork(options)) return null;
     const otherFaults = faults.filter(({ links }) => links !== this.#links);
@@ -87,29 +68,29 @@ export class RingMinorityFault {
       until: time.nowMs,
       healthy: this.#healthyNodes,
       waitMs: MAX_WAIT_LEASES * options.leaseMs + rotationMs,
-      hasQuorum: this.#nodes.map(({ self }) => this.#hasQuorum(self)),
-      reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.hasNoQuorum === false),
+      hasQuorum: this.nodes.map(({ self }) => this.#hasQuorum(self)),
+      reportsQuorum: this.nodes.map(({ ringState }) => ringState?.hasNoQuorum === false),
     };
   }
 
   #start(): void {
-    const { time, counts, options: { nodes, faults, leaseMs } } = this.#world;
-    const minoritySize = 1 + this.#random.below(nodes - majoritySize(nodes));
-    const shuffledNodes = sampleProcesses(nodes, nodes, this.#random);
-    const nodesByFaultPriority = this.#random.chance(0.35)
-      ? [...new Set([this.#injector.pickHolder(), ...shuffledNodes])]
+    const { time, counts, options: { nodes, faults, leaseMs } } = this.world;
+    const minoritySize = 1 + this.random.below(nodes - majoritySize(nodes));
+    const shuffledNodes = sampleProcesses(nodes, nodes, this.random);
+    const nodesByFaultPriority = this.random.chance(0.35)
+      ? [...new Set([this.pickHolder(), ...shuffledNodes])]
       : shuffledNodes;
     this.#healthyNodes = nodesByFaultPriority.slice(minoritySize);
     this.#links = nodesByFaultPriority.slice(0, minoritySize).flatMap((node) =>
       this.#drawLinks(node)
     );
-    this.#injector.cutFor(this.#links, faults.oneWayPartitionMs);
+    this.cutFor(this.#links, faults.oneWayPartitionMs);
     counts.lastingFaults++;
-    if (this.#nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
+    if (this.nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
       this.#startedAt = time.nowMs;
     }
-    if (this.#random.chance(0.3)) return;
-    time.after(this.#random.between(1.2, 2) * leaseMs, () => this.#pauseHolder());
+    if (this.random.chance(0.3)) return;
+    time.after(this.random.between(1.2, 2) * leaseMs, () => this.#pauseHolder());
   }
 
   /**
@@ -117,20 +98,20 @@ export class RingMinorityFault {
    * requesting votes.
    */
   #pauseHolder(): void {
-    const { time, counts, isHealed, options: { leaseMs } } = this.#world;
+    const { time, counts, isHealed, options: { leaseMs } } = this.world;
     if (isHealed) return;
-    const node = this.#nodes[this.#injector.pickHolder()]!;
+    const node = this.nodes[this.pickHolder()]!;
     counts.paused++;
     node.pause();
-    time.after(this.#random.between(1, 2) * leaseMs, () => node.resume());
+    time.after(this.random.between(1, 2) * leaseMs, () => node.resume());
   }
 
   #drawLinks(node: ProcessId): Link[] {
-    const mode = this.#random.pick(FAULT_MODES);
-    const links = this.#injector.linksToAndFrom(node);
-    if (mode === "link") return [this.#random.pick(links)];
+    const mode = this.random.pick(FAULT_MODES);
+    const links = this.linksToAndFrom(node);
+    if (mode === "link") return [this.random.pick(links)];
     return links.filter(({ to }) =>
-      mode === "random-links" ? this.#random.chance(0.35) : (to === node) === (mode === "deaf")
+      mode === "random-links" ? this.random.chance(0.35) : (to === node) === (mode === "deaf")
     );
   }
 
@@ -138,7 +119,7 @@ export class RingMinorityFault {
   #hasQuorum(node: ProcessId): boolean {
     const lostPeers = this.#links.filter(({ from, to }) => from === node || to === node)
       .map(({ from, to }) => from === node ? to : from);
-    const size = this.#nodes.length;
+    const size = this.nodes.length;
     return size - new Set(lostPeers).size >= majoritySize(size);
   }
 }

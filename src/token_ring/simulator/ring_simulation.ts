@@ -47,10 +47,11 @@ import {
   type TokenCrash,
   withLossBursts,
 } from "./ring_bounds.ts";
-import { RingFaultInjector } from "./ring_fault_injector.ts";
+import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import { type RingFaultCounts, zeroRingFaultCounts } from "./ring_faults.ts";
 import { RingListChanges } from "./ring_list_changes.ts";
 import { RingMinorityFault } from "./ring_minority_fault.ts";
+import { RingRandomFaults } from "./ring_random_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 import { RingTargetedFaults } from "./ring_targeted_faults.ts";
 import type { RingPacket, RingWorld, Trigger } from "./ring_world.ts";
@@ -187,13 +188,13 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       this.time.after(startMs, () => this.start(node));
       if (lateNodeIds.has(node)) this.spans.start("late", node);
     }
-    const injector = new RingFaultInjector(this, this.#nodes, this.#network, this.random);
-    this.#targetedFaults = new RingTargetedFaults(this, this.#nodes, injector, this.random);
+    const injector = new RingRandomFaults(this, this.#nodes, this.#network, this.random);
+    this.#targetedFaults = new RingTargetedFaults(this, this.#nodes, this.#network, this.random);
     injector.schedule();
     this.#targetedFaults.schedule();
-    this.#minorityFault = new RingMinorityFault(this, this.#nodes, injector, this.random);
+    this.#minorityFault = new RingMinorityFault(this, this.#nodes, this.#network, this.random);
     this.#minorityFault.schedule();
-    this.#listChanges = new RingListChanges(this, this.#nodes, injector, this.random);
+    this.#listChanges = new RingListChanges(this, this.#nodes, this.#network, this.random);
     this.#listChanges.schedule(this.#starters);
     this.#schedulePlan(plan, injector);
     this.time.after(faultPeriodMs, () => this.#heal());
@@ -204,6 +205,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   // --- used by the machines
+
+  override scheduleFaults(count: number, inject: () => void): void {
+    super.scheduleFaults(count, inject);
+  }
 
   /** Returns a request ID that is unique in this run. */
   nextRequestId(): number {

@@ -4,11 +4,10 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Random } from "../../base/random.ts";
 import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { majoritySize } from "../protocol/ring_options.ts";
-import type { RingFaultInjector } from "./ring_fault_injector.ts";
-import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
+import { RingFaultInjector } from "./ring_fault_injector.ts";
+import { type Trigger, TRIGGERS } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**
@@ -17,11 +16,7 @@ import type { SimulatedRingNode } from "./simulated_ring_node.ts";
  */
 export const POST_OUTAGE_CRASH_LEASES = 6;
 
-export class RingTargetedFaults {
-  readonly #world: RingWorld;
-  readonly #nodes: readonly SimulatedRingNode[];
-  readonly #injector: RingFaultInjector;
-  readonly #random: Random;
+export class RingTargetedFaults extends RingFaultInjector {
   /** The trigger that the next targeted fault waits for; null if none is armed. */
   #armedTrigger: Trigger | null = null;
   /**
@@ -37,25 +32,13 @@ export class RingTargetedFaults {
    */
   readonly #holderBySupporter = new Map<ProcessId, ProcessId>();
 
-  constructor(
-    world: RingWorld,
-    nodes: readonly SimulatedRingNode[],
-    injector: RingFaultInjector,
-    random: Random,
-  ) {
-    this.#world = world;
-    this.#nodes = nodes;
-    this.#injector = injector;
-    this.#random = random;
-  }
-
   schedule(): void {
-    const { nodes, faults } = this.#world.options;
+    const { nodes, faults } = this.world.options;
     if (nodes < 2) return;
     if (faults.outageMs > 0) this.#scheduleOutage();
-    this.#injector.scheduleRandomly(faults.targetedFaults, () => this.#armTrigger());
+    this.world.scheduleFaults(faults.targetedFaults, () => this.#armTrigger());
     if (nodes >= 3) {
-      this.#injector.scheduleRandomly(faults.quorumRestarts, () => this.#restartInBareQuorum());
+      this.world.scheduleFaults(faults.quorumRestarts, () => this.#restartInBareQuorum());
     }
   }
 
@@ -67,26 +50,26 @@ export class RingTargetedFaults {
    * recovery.
    */
   #scheduleOutage(): void {
-    const { time, options: { faults: { outageMs }, faultPeriodMs, leaseMs } } = this.#world;
-    const crashesWinner = this.#random.chance(0.7);
+    const { time, options: { faults: { outageMs }, faultPeriodMs, leaseMs } } = this.world;
+    const crashesWinner = this.random.chance(0.7);
     const endMs = faultPeriodMs - (crashesWinner ? POST_OUTAGE_CRASH_LEASES * leaseMs : 0);
     time.at(Math.max(0, endMs - outageMs), () => {
       // The outgoing links of all nodes include every link once.
-      this.#injector.cutFor(
-        this.#nodes.flatMap(({ self }) => this.#injector.linksFrom(self)),
+      this.cutFor(
+        this.nodes.flatMap(({ self }) => this.linksFrom(self)),
         outageMs,
       );
       if (!crashesWinner) return;
       this.#outageStartedAt = time.nowMs;
       // Otherwise the holder could keep the token, and there would be no election.
-      this.#nodes[this.#injector.pickHolder()]!.crash(0);
+      this.nodes[this.pickHolder()]!.crash(0);
     });
   }
 
   #crashElectionWinner(node: SimulatedRingNode, outageStartedAt: Millis): void {
     this.#outageStartedAt = null;
-    this.#world.counts.targetedFaults++;
-    this.#world.onTokenLost(node.self, outageStartedAt);
+    this.world.counts.targetedFaults++;
+    this.world.onTokenLost(node.self, outageStartedAt);
     this.#downUntilHealed.add(node.self);
     node.crash(0);
   }
@@ -94,16 +77,16 @@ export class RingTargetedFaults {
   // --- at a trigger
 
   #armTrigger(): void {
-    const trigger = this.#random.pick(TRIGGERS);
+    const trigger = this.random.pick(TRIGGERS);
     this.#armedTrigger = trigger;
     if (trigger === "arrival") return;
     // Force an election. Two nodes that can't reach each other may both become candidates.
-    const [firstNode, secondNode] = sampleProcesses(this.#nodes.length, 2, this.#random) as [
+    const [firstNode, secondNode] = sampleProcesses(this.nodes.length, 2, this.random) as [
       ProcessId,
       ProcessId,
     ];
-    this.#injector.cutFor(linksBetween(firstNode, [secondNode]), this.#drawLeaseMultipleMs(2, 6));
-    this.#nodes[this.#injector.pickHolder()]!.crash(0);
+    this.cutFor(linksBetween(firstNode, [secondNode]), this.#drawLeaseMultipleMs(2, 6));
+    this.nodes[this.pickHolder()]!.crash(0);
   }
 
   /**
@@ -111,20 +94,20 @@ export class RingTargetedFaults {
    * candidate that the node voted for, or the sender of the token that it received.
    */
   onTrigger(trigger: Trigger, node: SimulatedRingNode, partner: ProcessId | null): void {
-    if (this.#world.isHealed) return;
+    if (this.world.isHealed) return;
     if (trigger === "victory" && this.#outageStartedAt !== null) {
       return this.#crashElectionWinner(node, this.#outageStartedAt);
     }
     if (this.#armedTrigger !== trigger) return;
     this.#armedTrigger = null;
-    this.#world.counts.targetedFaults++;
+    this.world.counts.targetedFaults++;
     // The node may complete one more step.
-    const steps = this.#random.below(2);
-    if (this.#random.chance(0.7)) node.crash(steps);
-    else this.#injector.pause(node.self, steps);
-    if (partner === null || partner === node.self || this.#random.chance(0.3)) return;
+    const steps = this.random.below(2);
+    if (this.random.chance(0.7)) node.crash(steps);
+    else this.pause(node.self, steps);
+    if (partner === null || partner === node.self || this.random.chance(0.3)) return;
     // Keep the other nodes from learning what this node did for its partner.
-    this.#injector.cutFor(this.#injector.linksFrom(partner), this.#drawLeaseMultipleMs(1, 3));
+    this.cutFor(this.linksFrom(partner), this.#drawLeaseMultipleMs(1, 3));
   }
 
   // --- faults of the lock holder's supporters
@@ -134,34 +117,32 @@ export class RingTargetedFaults {
    * without its state file, and the holder is cut off from all other nodes.
    */
   #restartInBareQuorum(): void {
-    const { time, options: { nodes } } = this.#world;
-    const holderNode = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
-    const holder = holderNode?.self ?? this.#injector.pickHolder();
-    const otherNodes = sampleProcesses(nodes, nodes, this.#random).filter((node) =>
-      node !== holder
-    );
+    const { time, options: { nodes } } = this.world;
+    const holderNode = this.nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
+    const holder = holderNode?.self ?? this.pickHolder();
+    const otherNodes = sampleProcesses(nodes, nodes, this.random).filter((node) => node !== holder);
     const supporters = otherNodes.splice(0, majoritySize(nodes) - 1);
     const durationMs = this.#drawLeaseMultipleMs(0.8, 2);
-    this.#injector.cutFor(
+    this.cutFor(
       linksBetween(holder, otherNodes),
       durationMs + this.#drawLeaseMultipleMs(0.5, 1.5),
     );
     time.after(durationMs, () => {
-      if (this.#world.isHealed) return;
-      if (this.#random.chance(0.3)) return this.#delayReplies(holder);
+      if (this.world.isHealed) return;
+      if (this.random.chance(0.3)) return this.#delayReplies(holder);
       const lastSupporter = supporters[0]!;
       this.#holderBySupporter.set(lastSupporter, holder);
-      if (this.#mayLoseState && this.#random.chance(0.3)) this.#nodes[lastSupporter]!.erase();
-      else if (this.#random.chance(0.5)) this.#injector.leave(lastSupporter);
-      else this.#nodes[lastSupporter]!.crash(0);
+      if (this.#mayLoseState && this.random.chance(0.3)) this.nodes[lastSupporter]!.erase();
+      else if (this.random.chance(0.5)) this.leave(lastSupporter);
+      else this.nodes[lastSupporter]!.crash(0);
     });
   }
 
   /** One lost state file is harmless if its machine must, and can, hear from all the others. */
   get #mayLoseState(): boolean {
-    const { startQuorum, successorRequestRate, faults } = this.#world.options;
+    const { startQuorum, successorRequestRate, faults } = this.world.options;
     return startQuorum === "all" && successorRequestRate === 0 && faults.listChanges === 0 &&
-      faults.oneWayPartitionMs === 0 && this.#nodes.every(({ isNew }) => !isNew);
+      faults.oneWayPartitionMs === 0 && this.nodes.every(({ isNew }) => !isNew);
   }
 
   /**
@@ -169,11 +150,11 @@ export class RingTargetedFaults {
    * has almost expired.
    */
   #delayReplies(holder: ProcessId): void {
-    const outgoing = this.#injector.linksFrom(holder);
+    const outgoing = this.linksFrom(holder);
     const incoming = outgoing.map(({ from, to }) => ({ from: to, to: from }));
-    this.#injector.clogFor(incoming, this.#drawLeaseMultipleMs(0.6, 0.8));
-    this.#world.time.after(this.#drawLeaseMultipleMs(0, 0.3), () => {
-      this.#injector.cutFor(outgoing, this.#drawLeaseMultipleMs(1, 2.5));
+    this.clogFor(incoming, this.#drawLeaseMultipleMs(0.6, 0.8));
+    this.world.time.after(this.#drawLeaseMultipleMs(0, 0.3), () => {
+      this.cutFor(outgoing, this.#drawLeaseMultipleMs(1, 2.5));
     });
   }
 
@@ -182,7 +163,7 @@ export class RingTargetedFaults {
     const holder = this.#holderBySupporter.get(node);
     if (holder === undefined) return;
     this.#holderBySupporter.delete(node);
-    this.#injector.cutFor(this.#injector.linksToAndFrom(holder), this.#drawLeaseMultipleMs(0.5, 2));
+    this.cutFor(this.linksToAndFrom(holder), this.#drawLeaseMultipleMs(0.5, 2));
   }
 
   /** Returns whether an exited node stays down until everything heals. */
@@ -191,7 +172,7 @@ export class RingTargetedFaults {
   }
 
   #drawLeaseMultipleMs(min: number, max: number): Millis {
-    return this.#random.between(min, max) * this.#world.options.leaseMs;
+    return this.random.between(min, max) * this.world.options.leaseMs;
   }
 }
 

@@ -43,6 +43,7 @@ export interface RingWorld {
   readonly isQuiet: boolean;
   onProcessStart(node: ProcessId): void;
   reportDefect(description: string): void;
+  scheduleFaults(count: number, inject: () => void): void;
   nextRequestId(): number;
   record(observation: Untimed<RingEvent>): void;
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket, message: RingMessage | null): void;
