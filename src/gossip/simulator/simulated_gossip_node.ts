@@ -100,7 +100,6 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #ipChange = { at: -Infinity, knownAt: -Infinity };
   #incarnation = 0;
   #isMachineUp = true;
-  #exitCount = 0;
   /** When the current or latest process became ready; Infinity if it hasn't. */
   readyAt: Millis = Infinity;
   /** The planned rumors that wait for the process to resume or restart. */
@@ -315,10 +314,10 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
 
   /** Pauses the process until `untilMs`, or until it exits. */
   pauseUntil(untilMs: Millis): void {
-    const exitCount = this.#exitCount;
+    const { gate } = this;
     this.pause();
     this.world.time.at(untilMs, () => {
-      if (this.#exitCount === exitCount) this.resume();
+      if (!gate.isCrashed) this.resume();
     });
   }
 
@@ -476,7 +475,6 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     this.stopExchangeLog();
     const { run, awaitsAcks } = this.process!;
     super.removeProcess(cause);
-    this.#exitCount++;
     const isGraceful = cause === "leave" && awaitsAcks;
     this.world.observe({ event: "ended", node: this.self, run, isGraceful });
     this.world.onExit(this.self);

@@ -89,7 +89,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   readonly users: SimulatedLockUser[] = [];
   readonly #clients = new Map<LockRequestId, SimulatedLockClient>();
   #incarnation = 0;
-  #exitCount = 0;
   /** The sender of the latest datagram. */
   #lastSender: ProcessId | null = null;
   /** The number of datagrams sent to nodes with the same file. */
@@ -357,11 +356,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** Pauses the process until a planned time. The end of another pause doesn't resume it. */
   pauseUntil(untilMs: Millis): void {
-    const exitCount = this.#exitCount;
+    const { gate } = this;
     super.pause();
     this.world.time.at(untilMs, () => {
       // An exit has already ended the pause.
-      if (this.#exitCount === exitCount) super.resume();
+      if (!gate.isCrashed) super.resume();
     });
   }
 
@@ -622,7 +621,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   protected override removeProcess(cause: "crash" | "leave"): void {
     this.#supportsUntilMs = this.process!.node.status.supportsUntil + this.#totalSleptMs;
     super.removeProcess(cause);
-    this.#exitCount++;
     this.hasQuorumSince = Infinity;
     for (const client of this.#clients.values()) client.stop();
     this.#clients.clear();
