@@ -1,7 +1,6 @@
 /** Planted bugs for gossip: small variants of the real protocol, each wrong in one way. */
 
 import type { Millis } from "../../base/process.ts";
-import type { Random } from "../../base/random.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode } from "../protocol/gossip_node.ts";
 import type { GossipOptions, GossipOutbox } from "../protocol/gossip_options.ts";
@@ -322,13 +321,18 @@ function withModifiedSends(transform: (message: GossipMessage) => GossipMessage)
 }
 
 /** Returns a factory for the real protocol that drops some outgoing messages. */
-function withDroppedSends(isDropped: (message: GossipMessage) => boolean): GossipFactory {
-  return (options, outbox, ...rest) => {
-    const send: GossipOutbox["send"] = (address, message) => {
-      if (!isDropped(message)) outbox.send(address, message);
-    };
-    return new GossipNode(options, { ...outbox, send }, ...rest);
+function withDroppedSends(isDropped: IsDropped): GossipFactory {
+  return (options, outbox, ...rest) =>
+    new GossipNode(options, dropSends(outbox, isDropped), ...rest);
+}
+
+type IsDropped = (message: GossipMessage, address: string) => boolean;
+
+function dropSends(outbox: GossipOutbox, isDropped: IsDropped): GossipOutbox {
+  const send: GossipOutbox["send"] = (address, message) => {
+    if (!isDropped(message, address)) outbox.send(address, message);
   };
+  return { ...outbox, send };
 }
 
 /**
@@ -336,16 +340,13 @@ function withDroppedSends(isDropped: (message: GossipMessage) => boolean): Gossi
  */
 function withFilteredJoins(
   shouldRetry: (member: MemberRecord) => boolean,
-  options: GossipOptions,
-  outbox: GossipOutbox,
-  ...rest: [random: Random, now: Millis]
+  ...args: Parameters<GossipFactory>
 ): GossipNode {
-  const send: GossipOutbox["send"] = (address, message) => {
+  const isDropped: IsDropped = ({ type }, address) => {
     const member = node.members.find((member) => member.address === address);
-    const isJoinToKnownMember = message.type === "join" && member !== undefined;
-    if (!isJoinToKnownMember || shouldRetry(member)) outbox.send(address, message);
+    return type === "join" && member !== undefined && !shouldRetry(member);
   };
-  const node = new GossipNode(options, { ...outbox, send }, ...rest);
+  const node = withDroppedSends(isDropped)(...args);
   return node;
 }
 
@@ -404,16 +405,10 @@ class ExitsAtOnce extends NodeWithOutbox {
 }
 
 class NeverRefutes extends GossipNode {
-  readonly #name: string;
-
-  constructor(...args: Parameters<GossipFactory>) {
-    super(...args);
-    this.#name = args[0].name;
-  }
-
   override receive(message: GossipMessage, now: Millis): void {
+    const self = this.members[0]!;
     const withoutSelf = (records: readonly MemberRecord[]) =>
-      records.filter(({ name }) => name !== this.#name);
+      records.filter(({ name }) => name !== self.name);
     const updates = withoutSelf(message.updates);
     const filteredMessage = message.type === "welcome"
       ? { ...message, updates, members: withoutSelf(message.members) }
@@ -471,21 +466,13 @@ class KeepsSeedAddress extends GossipNode {
 }
 
 class ForgetsSeedMove extends GossipNode {
-  readonly #configuredAddresses: Set<string>;
+  readonly #configuredAddresses = new Set<string>();
 
-  constructor(
-    options: GossipOptions,
-    outbox: GossipOutbox,
-    ...rest: [random: Random, now: Millis]
-  ) {
-    const configuredAddresses = new Set<string>();
-    const send: GossipOutbox["send"] = (address, message) => {
-      const isRetryOfLeftMember = message.type === "join" &&
-        this.members.some((member) => member.address === address && member.state === "left");
-      if (!isRetryOfLeftMember || configuredAddresses.has(address)) outbox.send(address, message);
-    };
-    super(options, { ...outbox, send }, ...rest);
-    this.#configuredAddresses = configuredAddresses;
+  constructor(...[options, outbox, ...rest]: Parameters<GossipFactory>) {
+    const isDropped: IsDropped = ({ type }, address) =>
+      type === "join" && !this.#configuredAddresses.has(address) &&
+      this.members.some((member) => member.address === address && member.state === "left");
+    super(options, dropSends(outbox, isDropped), ...rest);
   }
 
   override join(contact: Contact, now: Millis): void {
