@@ -11,7 +11,7 @@ import { settingDefaults } from "../../simulation/simulator/knob.ts";
 import { planEndMs } from "../../simulation/simulator/planned_events.ts";
 import { checkGossip } from "../checkers/check_gossip.ts";
 import { type GossipSwarmReport, gossipSwarmReport } from "../report/gossip_swarm_report.ts";
-import { mayDropRumors, recoveryBoundMs, spreadBoundMs } from "../simulator/gossip_bounds.ts";
+import { mayDropRumors, withDerivedDeadlines } from "../simulator/gossip_bounds.ts";
 import type { GossipBug } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_FAULT_KNOBS, NO_GOSSIP_FAULTS } from "../simulator/gossip_faults.ts";
 import type { GossipSimulationResult } from "../simulator/gossip_simulation.ts";
@@ -47,14 +47,6 @@ export function defaultGossipRun(seed: number): GossipSimulationOptions {
     reaction: "feedback",
     faults: NO_GOSSIP_FAULTS,
   });
-}
-
-/**
- * Returns a copy of the run options, with the recovery and liveness deadlines computed from the
- * other settings.
- */
-export function withDerivedDeadlines(run: GossipSimulationOptions): GossipSimulationOptions {
-  return { ...run, recoveryMs: recoveryBoundMs(run), livenessMs: spreadBoundMs(run) };
 }
 
 /**

@@ -44,6 +44,11 @@ const MAX_TRANSMISSION_MS: Millis = 100;
 
 type RunOptions = GossipSimulationOptions;
 
+/** Returns a copy of a run whose recovery and liveness deadlines follow from its other options. */
+export function withDerivedDeadlines(run: RunOptions): RunOptions {
+  return { ...run, recoveryMs: recoveryBoundMs(run), livenessMs: spreadBoundMs(run) };
+}
+
 /**
  * Returns the longest one-way delay of a datagram. An exponential delay exceeds twenty times its
  * mean once in half a billion draws.

@@ -7,7 +7,6 @@ import { GRAPH_SHAPES } from "../../base/graph_shape.ts";
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
-import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import type { Regions } from "../../simulation/simulator/regions.ts";
 import {
   DEFAULT_KEEP_BYTES,
@@ -16,7 +15,7 @@ import {
   GOSSIP_MODES,
   type NodeLimits,
 } from "../protocol/gossip_options.ts";
-import { mayDropRumors, recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
+import { mayDropRumors, withDerivedDeadlines } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
@@ -94,11 +93,7 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
       rollingRestarts: chance(0.25) ? 1 : 0,
     },
   };
-  return {
-    ...options,
-    recoveryMs: recoveryBoundMs(options),
-    livenessMs: spreadBoundMs(options),
-  };
+  return withDerivedDeadlines(options);
 
   /** Draws a shape, unless a node might evict a rumor before its neighbor has it. */
   function drawShape(): Partial<GossipSimulationOptions> {
@@ -158,6 +153,7 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
     const drawCountOrZero = (max: number) => chance(0.5) ? 1 + random.below(max) : 0;
     const delayMinMs = chance() ? between(0.1, 1) : between(1, probeIntervalMs / 50);
     return {
+      ...NO_GOSSIP_FAULTS,
       delayMinMs,
       delayMeanMs: chance() ? between(delayMinMs, delayMinMs + probeIntervalMs / 100) : delayMinMs,
       lossRate: chance() ? between(0, 0.4) : 0,
@@ -167,17 +163,14 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
       reorderRate: chance(0.5) ? between(0, 0.3) : 0,
       attackerRate: drawAttackerRate(seed),
       clogs: drawCountOrZero(6),
-      clogMaxMs: 5000,
       partitions: drawCountOrZero(3),
       partitionMaxMs: between(500, 10_000),
-      partitionModes: PARTITION_MODES,
       linkCuts: drawCountOrZero(10),
       pauses: drawCountOrZero(4),
       pauseMaxMs: chance() ? 3000 : between(100, 15_000),
       bufferBytes: chance(0.8) ? NO_GOSSIP_FAULTS.bufferBytes : 500 + random.below(20_000),
       crashes: drawCountOrZero(6),
       outages: drawCountOrZero(2),
-      outageShare: 0.3,
       leaves: drawCountOrZero(3),
       downMaxMs: chance(0.5) ? between(1, 1000) : between(1000, 5000),
       permanentDepartures: drawCountOrZero(2),
@@ -186,12 +179,6 @@ export function drawGossipRun(seed: number, minNodes = 2): GossipSimulationOptio
       transientNodes: hasSmallPeerTable ? 1 + random.below(5) : 0,
       clockSetBackRate: chance(0.3) ? between(0, 1) : 0,
       moveRate: chance(0.3) ? between(0, 1) : 0,
-      seedMoveRate: 0,
-      ipChangeRate: 0,
-      rejectRate: 0,
-      firewalls: 0,
-      shortOutages: 0,
-      rollingRestarts: 0,
       splits: chance(0.15) ? 1 : 0,
       detectionTests: chance(0.8) ? 1 : 0,
       driftRate: chance() ? 0.01 : 0,

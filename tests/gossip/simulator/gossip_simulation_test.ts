@@ -6,12 +6,9 @@
 import assert from "node:assert/strict";
 import { GRAPH_SHAPES } from "../../../src/base/graph_shape.ts";
 import { listCountRows } from "../../../src/gossip/cli/gossip_campaign.ts";
-import {
-  checkGossipRun,
-  defaultGossipRun,
-  withDerivedDeadlines,
-} from "../../../src/gossip/cli/gossip_run.ts";
+import { checkGossipRun, defaultGossipRun } from "../../../src/gossip/cli/gossip_run.ts";
 import { rumorKey } from "../../../src/gossip/history/gossip_history.ts";
+import { withDerivedDeadlines } from "../../../src/gossip/simulator/gossip_bounds.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import {
   type GossipFaultCounts,
