@@ -13,7 +13,7 @@ import { checkRequestOrder } from "./request_order.ts";
 import { checkTdRule } from "./td_rule.ts";
 import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
 
-/** Returns at most one violation per property. */
+/** Returns the first violation of each property. */
 export function checkPersistent(history: PersistentHistory): PersistentViolation[] {
   const timelines = new Timelines(history.events);
   const violations = [

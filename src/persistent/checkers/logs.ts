@@ -212,10 +212,10 @@ class LogChecker {
   }
 }
 
-/** Checks all logs. Returns at most one violation per property. */
+/** Checks all logs. */
 export function checkLogs(history: PersistentHistory, timelines: Timelines): PersistentViolation[] {
   const { events, members, isSettled } = history;
-  const violations = new Map<PersistentProperty, PersistentViolation>();
+  const violations: PersistentViolation[] = [];
   const logCheckers = members.map(() => new LogChecker(timelines));
   const deletedSeqs = new Set<number>();
   /** The members whose latest request brought their first process online. */
@@ -227,10 +227,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     const witness = `the log of ${members[member]} ${logViolation.problem}`;
     const violation = violationAt(logViolation.property, witness, key, member);
     const { otherSeq } = logViolation;
-    violations.getOrInsert(
-      logViolation.property,
-      otherSeq === undefined ? violation : { ...violation, otherSeq },
-    );
+    violations.push(otherSeq === undefined ? violation : { ...violation, otherSeq });
   };
   for (let index = 0; index < events.length; index++) {
     const event = events[index]!;
@@ -261,5 +258,5 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
   for (const member of isSettled ? onlineMembers : []) {
     report(member, events.length, logCheckers[member]!.checkEnd(events.length));
   }
-  return [...violations.values()];
+  return violations;
 }

@@ -20,8 +20,7 @@ import { type PersistentProperty, type PersistentViolation, violationAt } from "
 
 /**
  * Checks that no member gets a forbidden message, and that each member gets every promised message:
- * before any later message, and by the end of the run if the member is online then. Returns at most
- * one violation per property.
+ * before any later message, and by the end of the run if the member is online then.
  */
 export function checkTdRule(
   history: PersistentHistory,
@@ -40,7 +39,7 @@ class TdChecker {
   /** The state of each member in each timeline so far. */
   readonly #memberships = new Map<Timeline, readonly Membership[]>();
   readonly #deletedMessages = new Set<StoredEvent>();
-  readonly #violations = new Map<PersistentProperty, PersistentViolation>();
+  readonly #violations: PersistentViolation[] = [];
   #timeline!: Timeline;
   /** The restores that are recorded in the current timeline, oldest first. */
   #recordedRestores: RecordedRestore[] = [];
@@ -120,7 +119,7 @@ class TdChecker {
         `${name} is online and never got message ${firstMissingMessage.seq}`;
       this.#report("promised", member, firstMissingMessage, describe);
     }
-    return [...this.#violations.values()];
+    return this.#violations;
   }
 
   #ownerOfLog(log: MemberNumber): MemberNumber {
@@ -134,10 +133,7 @@ class TdChecker {
     describe: (name: string) => string,
   ): void {
     const witness = describe(this.#history.members[member]!);
-    this.#violations.getOrInsert(
-      property,
-      violationAt(property, witness, this.#messageKey(message), member),
-    );
+    this.#violations.push(violationAt(property, witness, this.#messageKey(message), member));
   }
 
   /** Returns a message's key. A sequence number is looked up in the current timeline. */
@@ -303,7 +299,7 @@ class TdChecker {
     else if (event.event === "renamed") {
       const witness = "the store was renamed, but there was no restore";
       const place = { message: null, processes: [], at: null };
-      this.#violations.getOrInsert("loss", { property: "loss", witness, place });
+      this.#violations.push({ property: "loss", witness, place });
     }
   }
 
