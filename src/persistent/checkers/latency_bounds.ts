@@ -1,6 +1,6 @@
 /** Checks that no wait exceeded the bound implied by the run's delays and faults. */
 
-import type { PersistentHistory, Wait, WaitKind } from "../history/persistent_history.ts";
+import { excessMs, type PersistentHistory, type WaitKind } from "../history/persistent_history.ts";
 import type { PersistentViolation } from "./verdict.ts";
 
 const WAIT_DESCRIPTIONS: Readonly<Record<Exclude<WaitKind, "backoff">, string>> = {
@@ -31,9 +31,4 @@ export function checkLatencyBounds(
     }, which should take at most ` +
       `${Math.ceil(boundMs)} ms`;
   return { property: "pace", witness, place: { message: null, processes: [member], at } };
-}
-
-/** Returns the amount by which a wait was too long, or a retry delay was too short. */
-function excessMs({ kind, durationMs, boundMs }: Wait): number {
-  return kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
 }

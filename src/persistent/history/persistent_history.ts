@@ -185,6 +185,11 @@ export interface Wait {
   readonly boundMs: Millis;
 }
 
+/** Returns the amount by which a wait was too long, or a retry delay was too short. */
+export function excessMs({ kind, durationMs, boundMs }: Wait): number {
+  return kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
+}
+
 /** A coordinator's term as the leader of a replicated store. Times are by the observer's clock. */
 export interface TermRecord {
   /** The coordinator, counted from 1. */

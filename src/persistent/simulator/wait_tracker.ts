@@ -7,11 +7,12 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type {
-  MemberNumber,
-  PersistentEvent,
-  Wait,
-  WaitKind,
+import {
+  excessMs,
+  type MemberNumber,
+  type PersistentEvent,
+  type Wait,
+  type WaitKind,
 } from "../history/persistent_history.ts";
 import { PersistentBounds } from "./persistent_bounds.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
@@ -60,7 +61,7 @@ export class WaitTracker {
   readonly #net: SimulatedTcpNetwork;
   readonly #bounds: PersistentBounds;
   readonly #processes: TrackedProcess[] = [];
-  readonly #worstWaits = new Map<WaitKind, Wait & { readonly excessMs: Millis }>();
+  readonly #worstWaits = new Map<WaitKind, Wait>();
   #lastSeq = 0;
   /** The number of faults that currently affect all processes. */
   #globalFaultCount = 0;
@@ -72,7 +73,7 @@ export class WaitTracker {
 
   /** For each kind of wait, the worst one relative to its bound. */
   get waits(): Wait[] {
-    return [...this.#worstWaits.values()].map(({ excessMs: _, ...wait }) => wait);
+    return [...this.#worstWaits.values()];
   }
 
   /** Starts tracking a new process that acts for member `owner`. */
@@ -323,17 +324,8 @@ export class WaitTracker {
   ): void {
     if (activeFaults > 0) return;
     const at = this.#net.time.nowMs;
-    const durationMs = at - since;
+    const wait = { kind, member: machineNumber, at, durationMs: at - since, boundMs };
     const worst = this.#worstWaits.get(kind);
-    const excessMs = kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
-    if (worst !== undefined && excessMs <= worst.excessMs) return;
-    this.#worstWaits.set(kind, {
-      kind,
-      member: machineNumber,
-      at,
-      durationMs,
-      boundMs,
-      excessMs,
-    });
+    if (worst === undefined || excessMs(wait) > excessMs(worst)) this.#worstWaits.set(kind, wait);
   }
 }
