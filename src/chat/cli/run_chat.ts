@@ -1,17 +1,15 @@
 /** Runs `mpcomm chat`. */
 
-import type { Address } from "../../base/address.ts";
 import { Random } from "../../base/random.ts";
 import { chooseLocalNode, findMachinesFile } from "../../cli/local_node.ts";
-import { givenName, type NodeNameOptions } from "../../cli/node_options.ts";
-import type { OutputOptions } from "../../cli/options.ts";
+import { givenName } from "../../cli/node_options.ts";
 import { ChatGenerator } from "../../cli/random_lines.ts";
-import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
-import { serve, type ServiceOptions } from "../../cli/service.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
 import type { Signals } from "../../cli/signals.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveSocketOptions, type UdpOptions } from "../../cli/udp_option.ts";
+import { resolveSocketOptions } from "../../cli/udp_option.ts";
 import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
@@ -24,23 +22,10 @@ import { createTracePrinter } from "../../multicast/cli/trace_option.ts";
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
 import type { TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { type ChatEvent, type ChatHost, openChat } from "../host/chat_host.ts";
+import type { ChatOptions } from "./chat_options.ts";
 import { ChatOutput } from "./chat_output.ts";
 import { ChatSession } from "./chat_session.ts";
-
-export interface ChatOptions
-  extends NodeNameOptions, SecretOptions, UdpOptions, ServiceOptions, OutputOptions {
-  readonly machines: string | undefined;
-  readonly manager: Address | undefined;
-  readonly listen: Address | undefined;
-  readonly advertise: Address | undefined;
-  readonly generate: number | undefined;
-  readonly seed: number | undefined;
-  readonly witness: boolean;
-  readonly trace: boolean;
-  readonly link: Partial<LinkSpec> | undefined;
-}
 
 /** The user's name, and the group to join. */
 interface Membership {

@@ -1,36 +1,8 @@
 /** `mpcomm coordinator backup`: saves a store in one file while its group runs. */
 
-import { merge, object } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
-import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { maybe, outputOptions, toggle } from "../../cli/options.ts";
-import { secretOptions } from "../../cli/secret_option.ts";
-import { connectAddresses } from "../../cli/values/address.ts";
-import { file } from "../../cli/values/path.ts";
-import type { CoordinatorBackupOptions } from "./run_copy.ts";
-import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
-
-const parser = merge(
-  object("Arguments", { file: argument(file(), { description: [text("The backup to write")] }) }),
-  object("Options", {
-    store: maybe(
-      "--store",
-      storeLocationParser(),
-      `The store to back up: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
-    ),
-    coordinator: maybe(
-      "--coordinator",
-      connectAddresses(),
-      "Instead of --store: ask this coordinator where its store is (separate several addresses " +
-        "with commas)",
-    ),
-    fresh: toggle(["--fresh"], "Replace FILE even if it isn't a backup, instead of refusing"),
-  }),
-  secretOptions,
-  outputOptions,
-);
+import { backupParser, type CoordinatorBackupOptions } from "./coordinator_options.ts";
 
 export const command: Command<CoordinatorBackupOptions> = {
   usage: ["coordinator backup FILE [OPTIONS]"],
@@ -44,7 +16,7 @@ export const command: Command<CoordinatorBackupOptions> = {
     "complete and on disk, and only you can read it. It replaces an earlier backup of that name. " +
     "With --json, the command prints one event, ok.",
   ],
-  parser,
+  parser: backupParser,
   examples: {
     "coordinator backup monday.db --store group.db": "back up a file store",
     "coordinator backup monday.db --store nats://10.0.0.1,10.0.0.2,10.0.0.3":

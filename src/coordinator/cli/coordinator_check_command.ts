@@ -1,38 +1,8 @@
 /** `mpcomm coordinator check`: checks a store for damage, and repairs it. */
 
-import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
-import { secretOptions } from "../../cli/secret_option.ts";
-import { connectAddresses } from "../../cli/values/address.ts";
-import type { CoordinatorCheckOptions } from "./run_check.ts";
-import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
-
-const parser = merge(
-  object("Arguments", {
-    argument: maybeArgument(storeLocationParser(), "The same as --store"),
-  }),
-  object("Options", {
-    store: maybe(
-      "--store",
-      storeLocationParser(),
-      `The store or backup to check: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
-    ),
-    coordinator: maybe(
-      "--coordinator",
-      connectAddresses(),
-      "Instead of --store: ask this coordinator where its store is (separate several addresses " +
-        "with commas)",
-    ),
-    repair: toggle(
-      ["--repair"],
-      "Save what is still readable in a damaged store, and list the losses",
-    ),
-  }),
-  secretOptions,
-  outputOptions,
-);
+import { checkParser, type CoordinatorCheckOptions } from "./coordinator_options.ts";
 
 export const command: Command<CoordinatorCheckOptions> = {
   usage: ["coordinator check [STORE] [--repair]", "coordinator check --coordinator HOST:PORT"],
@@ -48,7 +18,7 @@ export const command: Command<CoordinatorCheckOptions> = {
     "read right now. With --json, stdout has the events problem, lost and recorded, and then " +
     "check.",
   ],
-  parser,
+  parser: checkParser,
   examples: {
     "coordinator check group.db": "a file, in use or not",
     "coordinator check --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --json": "a store in JetStream",

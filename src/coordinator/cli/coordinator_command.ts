@@ -1,60 +1,8 @@
 /** `mpcomm coordinator`: the coordinator of a persistent multicast. */
 
-import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
-import { secretOptions } from "../../cli/secret_option.ts";
-import { serviceOptions } from "../../cli/service.ts";
-import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
-import { word } from "../../cli/values/keywords.ts";
-import { seconds } from "../../cli/values/numbers.ts";
-import { file } from "../../cli/values/path.ts";
-import type { CoordinatorOptions } from "./run_coordinator.ts";
-import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
-
-const parser = merge(
-  object("Arguments", {
-    config: maybeArgument(file("CONFIG"), "A file with the port and td"),
-  }),
-  object("Options", {
-    listen: maybe("--listen", listenAddress(), "Where to listen (TCP); port 0 means any free port"),
-    advertise: maybe(
-      "--advertise",
-      listenAddress(),
-      "The address at which others reach this coordinator, behind NAT or in a cloud. It is " +
-        "printed for participants, and other coordinators relay requests to it; port 0 stands for " +
-        "the port of --listen (default: the address of --listen, or for 0.0.0.0 this machine's " +
-        "network address)",
-    ),
-    td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
-    store: maybe(
-      "--store",
-      storeLocationParser(),
-      "Where messages and members are stored: a file, created at the first start; " +
-        "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +
-        `can share; or :memory: (default: ${DEFAULT_STORE} beside CONFIG, or else in this folder)`,
-    ),
-    acknowledge: maybe(
-      "--acknowledge",
-      word({ metavar: "LEVEL", noun: "level", keywords: ["disk", "majority"] }),
-      "Refuse to run unless acknowledged messages are on disk, or at least on a majority of the " +
-        "NATS servers (default: disk, unless the store is :memory:)",
-    ),
-    fresh: toggle(["--fresh"], "Delete all members and messages from the store first"),
-  }),
-  object("With NATS", {
-    monitor: maybe(
-      "--monitor",
-      connectAddresses(),
-      "The servers' monitoring endpoints, separated by commas; they show whether a server syncs " +
-        "its writes (default: each server's port plus 4000)",
-    ),
-  }),
-  secretOptions,
-  serviceOptions,
-  outputOptions,
-);
+import { type CoordinatorOptions, coordinatorParser } from "./coordinator_options.ts";
 
 export const command: Command<CoordinatorOptions> = {
   usage: [
@@ -87,7 +35,7 @@ export const command: Command<CoordinatorOptions> = {
     "end of stdin doesn't stop the coordinator. With --json, stdout has the events listening, " +
     "member, link, store, role, acknowledgement, restored, status and warning.",
   ],
-  parser,
+  parser: coordinatorParser,
   examples: {
     "coordinator c.conf": "with the port and td from a file",
     "coordinator c.conf --fresh": "the same, starting with an empty group",

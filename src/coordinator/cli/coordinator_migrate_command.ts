@@ -1,27 +1,7 @@
 /** `mpcomm coordinator migrate`: copies a store from a file to JetStream, or back. */
 
-import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
-import { outputOptions, required, toggle } from "../../cli/options.ts";
-import type { CoordinatorMigrateOptions } from "./run_copy.ts";
-import { storeLocationParser } from "./store_option.ts";
-
-const parser = merge(
-  object("Options", {
-    from: required(
-      "--from",
-      storeLocationParser(),
-      "The store to copy: a file, or nats://HOST:PORT,...",
-    ),
-    to: required(
-      "--to",
-      storeLocationParser(),
-      "Where to copy it: nats://HOST:PORT,..., or a file",
-    ),
-    fresh: toggle(["--fresh"], "Replace a store that is already there, instead of refusing"),
-  }),
-  outputOptions,
-);
+import { type CoordinatorMigrateOptions, migrateParser } from "./coordinator_options.ts";
 
 export const command: Command<CoordinatorMigrateOptions> = {
   usage: ["coordinator migrate --from STORE --to STORE"],
@@ -32,7 +12,7 @@ export const command: Command<CoordinatorMigrateOptions> = {
     "Stop all coordinators of the store first. The original is left unchanged. An interrupted " +
     "copy can't be used: run the command again. With --json, it prints one event, ok.",
   ],
-  parser,
+  parser: migrateParser,
   examples: {
     "coordinator migrate --from group.db --to nats://10.0.0.1,10.0.0.2,10.0.0.3":
       "to three servers",

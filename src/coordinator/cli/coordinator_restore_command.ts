@@ -1,27 +1,7 @@
 /** `mpcomm coordinator restore`: creates a store from a backup. */
 
-import { merge, object } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
-import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
-import { defaulted, outputOptions, toggle } from "../../cli/options.ts";
-import { file } from "../../cli/values/path.ts";
-import type { CoordinatorRestoreOptions } from "./run_copy.ts";
-import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
-
-const parser = merge(
-  object("Arguments", { file: argument(file(), { description: [text("The backup to read")] }) }),
-  object("Options", {
-    store: defaulted(
-      "--store",
-      storeLocationParser(),
-      DEFAULT_STORE,
-      "The store to write: a file, or nats://HOST:PORT,...",
-    ),
-    fresh: toggle(["--fresh"], "Replace a store that is already there, instead of refusing"),
-  }),
-  outputOptions,
-);
+import { type CoordinatorRestoreOptions, restoreParser } from "./coordinator_options.ts";
 
 export const command: Command<CoordinatorRestoreOptions> = {
   usage: ["coordinator restore FILE [--store STORE]"],
@@ -32,7 +12,7 @@ export const command: Command<CoordinatorRestoreOptions> = {
     "Stop all coordinators of the store first. The entire backup is checked before the store is " +
     "touched, and the backup is left unchanged. With --json, the command prints one event, ok.",
   ],
-  parser,
+  parser: restoreParser,
   examples: {
     "coordinator restore monday.db --store group.db --fresh": "over a damaged file",
     "coordinator restore monday.db --store nats://10.0.0.1,10.0.0.2,10.0.0.3": "to new servers",

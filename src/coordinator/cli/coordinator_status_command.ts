@@ -1,31 +1,8 @@
 /** `mpcomm coordinator status`: shows the state of a coordinator and its members. */
 
-import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { maybe, outputOptions, required, toggle } from "../../cli/options.ts";
-import { secretOptions } from "../../cli/secret_option.ts";
-import { connectAddresses } from "../../cli/values/address.ts";
-import { duration } from "../../cli/values/quantities.ts";
-import type { CoordinatorStatusOptions } from "./run_status.ts";
-
-const parser = merge(
-  object("Options", {
-    coordinator: required(
-      "--coordinator",
-      connectAddresses(),
-      "The coordinator to ask, or several separated by commas",
-    ),
-    watch: toggle(["--watch"], "Keep polling until Ctrl-C"),
-    interval: maybe(
-      "--interval",
-      duration({ minMs: 100, maxMs: 3_600_000 }),
-      "How often --watch polls (default: 1s)",
-    ),
-  }),
-  secretOptions,
-  outputOptions,
-);
+import { type CoordinatorStatusOptions, statusParser } from "./coordinator_options.ts";
 
 export const command: Command<CoordinatorStatusOptions> = {
   usage: ["coordinator status --coordinator HOST:PORT"],
@@ -36,7 +13,7 @@ export const command: Command<CoordinatorStatusOptions> = {
     "another, and --json an event for each. While no coordinator answers, the command reports " +
     "that and keeps polling.",
   ],
-  parser,
+  parser: statusParser,
   examples: {
     "coordinator status --coordinator 127.0.0.1:5100": "a table",
     "coordinator status --coordinator 10.0.0.5:5100 --json": "one JSON object",

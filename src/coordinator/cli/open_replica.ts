@@ -27,6 +27,7 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { UnusableStoreError } from "../host/replication/nats_errors.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
 import { describeFullStreamRisks } from "../host/replication/stream_config.ts";
+import type { CoordinatorOptions } from "./coordinator_options.ts";
 import type { StoreRecord } from "./store_location.ts";
 import { formatNatsUrl } from "./store_option.ts";
 
@@ -40,14 +41,6 @@ const RETRY_MS: Millis = 250;
 
 /** How long the NATS cluster may still list a server that has just exited. */
 const SERVER_EXIT_DETECTION_MS: Millis = 6000;
-
-/** The options of `mpcomm coordinator` that affect how a replicated store is opened. */
-export interface ReplicaOptions {
-  readonly advertise?: Address | undefined;
-  readonly acknowledge?: string | undefined;
-  readonly fresh: boolean;
-  readonly monitor?: readonly Address[] | undefined;
-}
 
 export interface StartupContext {
   readonly config: CoordinatorConfig;
@@ -63,7 +56,7 @@ export interface StartupContext {
 /** Waits for the servers and starts listening. Returns null if `stop` aborts first. */
 export async function openReplica(
   location: NatsLocation,
-  options: ReplicaOptions,
+  options: CoordinatorOptions,
   { config, record, authenticator, terminal, stop, onEvent, checkDurability }: StartupContext,
 ): Promise<ReplicaHost | null> {
   let lastWarning = "";

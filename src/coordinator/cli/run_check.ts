@@ -1,6 +1,5 @@
 /** Runs `mpcomm coordinator check`. */
 
-import type { Address } from "../../base/address.ts";
 import {
   EXIT_SUCCESS,
   EXIT_USAGE,
@@ -8,8 +7,6 @@ import {
   inputError,
   UsageError,
 } from "../../cli/exit_codes.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import type { SecretOptions } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { type CopyOptions, SourceError } from "../host/copy/store_copy.ts";
@@ -23,16 +20,10 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { toFileError } from "../host/sqlite/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { reportCheck } from "./check_report.ts";
+import type { CoordinatorCheckOptions } from "./coordinator_options.ts";
 import { fetchStatusWithLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
 import { withServerErrors } from "./open_replica.ts";
 import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
-
-export interface CoordinatorCheckOptions extends SecretOptions, OutputOptions {
-  readonly argument?: string | undefined;
-  readonly store?: string | undefined;
-  readonly coordinator?: readonly Address[] | undefined;
-  readonly repair: boolean;
-}
 
 /** Checks or repairs a store, and returns the exit code. */
 export async function runCheck(

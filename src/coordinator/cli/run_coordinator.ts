@@ -2,12 +2,10 @@
 
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
 import { plural } from "../../base/plural.ts";
-import type { Millis } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import type { OutputOptions } from "../../cli/options.ts";
 import { nameList, quote } from "../../cli/quote.ts";
-import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
-import { serve, type ServiceOptions } from "../../cli/service.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { commandName } from "../../cli/terminal/session_commands.ts";
 import { isInBackground } from "../../cli/terminal/standard_input.ts";
@@ -31,24 +29,17 @@ import { CoordinatorHost } from "../host/coordinator_host.ts";
 import { SqliteMessageLog } from "../host/sqlite/sqlite_message_log.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
+import type { CoordinatorOptions } from "./coordinator_options.ts";
 import {
   describeDurability,
   reportDurability,
   reportEvent,
   reportStatus,
 } from "./coordinator_output.ts";
-import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
+import type { StartupContext } from "./open_replica.ts";
 import { removeMember } from "./run_status.ts";
 import { configFile, findDefaultStore, StoreRecord } from "./store_location.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
-
-export interface CoordinatorOptions
-  extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
-  readonly config?: string | undefined;
-  readonly listen?: Address | undefined;
-  readonly td?: Millis | undefined;
-  readonly store?: string | undefined;
-}
 
 const COMMAND_HELP = "Commands: status, remove ID (a member that won't come back), help, quit";
 

@@ -3,36 +3,19 @@
  * and copies the source into the target.
  */
 
-import type { Address } from "../../base/address.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import type { SecretOptions } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
 import { type CopyResult, SourceError, withRestore } from "../host/copy/store_copy.ts";
+import type {
+  CoordinatorBackupOptions,
+  CoordinatorMigrateOptions,
+  CoordinatorRestoreOptions,
+} from "./coordinator_options.ts";
 import { type CopySource, openSource, openSourceOfCoordinator } from "./copy_sources.ts";
 import { type CopyTarget, openBackupTarget, openTarget } from "./copy_targets.ts";
 import { DEFAULT_STORE, parseNatsUrl } from "./store_option.ts";
-
-export interface CoordinatorBackupOptions extends SecretOptions, OutputOptions {
-  readonly file: string;
-  readonly store?: string | undefined;
-  readonly coordinator?: readonly Address[] | undefined;
-  readonly fresh: boolean;
-}
-
-export interface CoordinatorRestoreOptions extends OutputOptions {
-  readonly file: string;
-  readonly store: string;
-  readonly fresh: boolean;
-}
-
-export interface CoordinatorMigrateOptions extends OutputOptions {
-  readonly from: string;
-  readonly to: string;
-  readonly fresh: boolean;
-}
 
 /** The source and target of one command. */
 interface CopyPlan {

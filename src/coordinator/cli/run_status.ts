@@ -1,22 +1,14 @@
 /** Runs `mpcomm coordinator status` and `mpcomm coordinator remove`. */
 
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { CoordinatorClient, newRequestId } from "../../persistent/host/coordinator_client.ts";
 import type { Coordinators } from "../../persistent/protocol/failover.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
+import type { CoordinatorStatusOptions } from "./coordinator_options.ts";
 import { reportStatus } from "./coordinator_output.ts";
 import { watchStatus } from "./watch_status.ts";
-
-export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
-  readonly coordinator: readonly Address[];
-  readonly watch: boolean;
-  readonly interval?: Millis | undefined;
-}
 
 /** Removes a member whose process has exited. Returns whether it succeeded. */
 export async function removeMember(

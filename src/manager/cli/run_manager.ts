@@ -4,9 +4,8 @@ import { type Address, formatAddress, isUnspecified } from "../../base/address.t
 import { chooseListenAddress } from "../../net/bind.ts";
 import { formatTable } from "../../text/table.ts";
 import { inputError } from "../../cli/exit_codes.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
-import { serve, type ServiceOptions } from "../../cli/service.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -20,17 +19,7 @@ import {
 import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
 import { LOCAL_MANAGER } from "./local_manager.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
-
-export interface ManagerOptions extends SecretOptions, ServiceOptions, OutputOptions {
-  readonly listen: Address | undefined;
-  readonly advertise: Address | undefined;
-  readonly state: string | undefined;
-  readonly fresh: boolean;
-}
-
-export interface ManagerListOptions extends SecretOptions, OutputOptions {
-  readonly manager: Address;
-}
+import type { ManagerListOptions, ManagerOptions } from "./manager_options.ts";
 
 /** Runs the manager until a signal stops it, and returns the exit code. */
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
