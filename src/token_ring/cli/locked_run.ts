@@ -211,13 +211,11 @@ export class LockedRun {
         this.#waitReason = `${escapeControls(holder)} has it (fence ${fence})`;
         terminal.progress(`Waiting for the lock: ${this.#waitReason}`);
       },
-      quorum: (hasQuorum, reachableCount, machineCount, quorumWaitReason) => {
-        const waitReason = hasQuorum
-          ? ""
-          : describeNoQuorum(reachableCount, machineCount, quorumWaitReason);
+      quorum: (report) => {
+        const waitReason = report.hasQuorum ? "" : describeNoQuorum(report);
         if (waitReason === this.#waitReason || this.#isStarted) return;
         this.#waitReason = waitReason;
-        if (hasQuorum) return;
+        if (report.hasQuorum) return;
         if (isTry) resolve({ type: "failed", reason: waitReason, code: 1 });
         else warn(waitReason);
       },

@@ -72,10 +72,10 @@ export async function runTokenringAction(
         output.reject(command, summary);
         interruption.resolve(EXIT_BUSY);
       },
-      quorum(hasQuorum, reachableCount, machineCount, waitReason) {
-        const noQuorumMessage = describeNoQuorum(reachableCount, machineCount, waitReason);
-        waitReasonSuffix = hasQuorum ? "" : `: ${noQuorumMessage}`;
-        if (!hasQuorum) terminal.warn(noQuorumMessage);
+      quorum(report) {
+        const noQuorumMessage = describeNoQuorum(report);
+        waitReasonSuffix = report.hasQuorum ? "" : `: ${noQuorumMessage}`;
+        if (!report.hasQuorum) terminal.warn(noQuorumMessage);
       },
     },
     startQuorum,

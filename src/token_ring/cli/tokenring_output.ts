@@ -10,8 +10,9 @@ import { describeUdp } from "../../cli/udp_option.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import { isOnOneHost } from "../host/ring_machines.ts";
 import type { RingHostEvent } from "../host/ring_node.ts";
+import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
-import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
+import type { QuorumReport, RingNodeStatus } from "../wire/ring_control_messages.ts";
 
 /** The minimum interval between two token arrivals that are printed in text output. */
 const TOKEN_PRINT_INTERVAL_MS = 1000;
@@ -70,7 +71,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       case "holder":
         return this.#printHolder(event, isWaiting && event.name === this.self);
       case "quorum":
-        return this.#printQuorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
+        return this.#printQuorum(event);
       case "warning":
         this.event({ event: "warning", reason: event.reason });
         if (event.isStartWait && this.showsText) {
@@ -149,39 +150,28 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     } else if (!isHeldByUser) this.notice(`${name} has the lock (fence ${fence})`);
   }
 
-  #printQuorum(
-    hasQuorum: boolean,
-    reachableCount: number,
-    machineCount: number,
-    waitReason?: string,
-  ): void {
-    const needed = majoritySize(machineCount);
-    this.event({
-      event: "quorum",
-      quorum: hasQuorum,
-      reached: reachableCount,
-      needed,
-      machines: machineCount,
-    });
+  #printQuorum({ hasQuorum, reached, machines, waitsFor }: QuorumReport): void {
+    const needed = majoritySize(machines);
+    this.event({ event: "quorum", quorum: hasQuorum, reached, needed, machines });
     this.#sampledCount = null;
     if (hasQuorum && this.#printedCount !== null) this.notice("Enough nodes answer now");
     this.#printedCount = null;
     // A wait for a start of the ring has its own warning.
-    if (!hasQuorum && waitReason === undefined) this.#printTooFew(reachableCount, machineCount);
+    if (!hasQuorum && waitsFor === undefined) this.#printTooFew(reached, machines);
   }
 
-  #printTooFew(reachableCount: number, machineCount: number): void {
-    this.#printedCount = reachableCount;
-    const needed = majoritySize(machineCount);
-    const remedy = `start ${Math.max(1, needed - reachableCount)} more`;
+  #printTooFew(reached: number, machines: number): void {
+    this.#printedCount = reached;
+    const needed = majoritySize(machines);
+    const remedy = `start ${Math.max(1, needed - reached)} more`;
     // Here, nodes are absent because the user starts and stops them one by one.
     const isExpected = isOnOneHost(this.#machines) || this.interactive || !this.#hasSeenRing;
     if (isExpected && this.showsText) {
-      const verb = reachableCount === 1 ? "answers" : "answer";
+      const verb = reached === 1 ? "answers" : "answer";
       this.notice(
-        `Only ${reachableCount} of ${machineCount} nodes ${verb}, and the token needs ${needed}: ${remedy}`,
+        `Only ${reached} of ${machines} nodes ${verb}, and the token needs ${needed}: ${remedy}`,
       );
-    } else this.terminal.warn(`${describeNoQuorum(reachableCount, machineCount)}; ${remedy}`);
+    } else this.terminal.warn(`${describeNoQuorum({ reached, machines })}; ${remedy}`);
   }
 
   /** Other flushes leave the timer running, which costs less than setting it for each token. */
@@ -198,14 +188,12 @@ export class TokenringOutput extends SessionOutput implements Disposable {
 
 /** Describes why this node can't get the lock. */
 export function describeNoQuorum(
-  reachableCount: number,
-  machineCount: number,
-  waitReason?: string,
+  { reached, machines, waitsFor }: Omit<QuorumReport, "hasQuorum">,
 ): string {
-  if (waitReason !== undefined) return `no quorum: ${waitReason}`;
-  const verb = reachableCount === 1 ? "answers" : "answer";
-  return `no quorum: only ${reachableCount} of ${machineCount} machines ${verb}; ` +
-    `${majoritySize(machineCount)} are needed, so this node can't get the lock`;
+  if (waitsFor !== undefined) return `no quorum: ${waitsFor}`;
+  const verb = reached === 1 ? "answers" : "answer";
+  return `no quorum: only ${reached} of ${machines} machines ${verb}; ` +
+    `${majoritySize(machines)} are needed, so this node can't get the lock`;
 }
 
 /**
@@ -230,15 +218,11 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
   if (holder !== null) parts.push(`${holder} has the lock (fence ${fence})`);
   else if (epoch > 0 && hasQuorum && waitsFor === undefined) parts.push("the lock is free");
   if (hasQuorum === false && reached < majoritySize(machines)) {
-    parts.push(describeNoQuorum(reached, machines));
+    parts.push(describeNoQuorum({ reached, machines }));
   }
   if (status.waiting > 0) parts.push(`waiting here: ${status.waiting}`);
   if (status.malformed > 0) parts.push(`malformed datagrams: ${status.malformed}`);
   if (refusalsText !== null) parts.push(refusalsText);
   if (waitsFor !== undefined) parts.push(waitsFor); // It may end with a command to copy.
   return `${subject}: ${parts.join("; ")}`;
-}
-
-function majoritySize(machineCount: number): number {
-  return Math.floor(machineCount / 2) + 1;
 }

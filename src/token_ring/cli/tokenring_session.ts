@@ -11,7 +11,7 @@ import type {
   LockListener,
 } from "../host/ring_lock.ts";
 import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
-import type { RingCommand } from "../wire/ring_control_messages.ts";
+import type { QuorumReport, RingCommand } from "../wire/ring_control_messages.ts";
 import type { TokenringOutput } from "./tokenring_output.ts";
 import {
   RING_COMMAND_TABLE,
@@ -179,14 +179,9 @@ export class TokenringSession implements LockListener, CommandHandler {
     this.#requester?.busy(holder, fence);
   }
 
-  quorum(
-    hasQuorum: boolean,
-    reachableCount: number,
-    machineCount: number,
-    waitReason?: string,
-  ): void {
+  quorum(report: QuorumReport): void {
     // The node's own quorum event reports this in the local terminal.
-    this.#requester?.quorum(hasQuorum, reachableCount, machineCount, waitReason);
+    this.#requester?.quorum(report);
   }
 
   #lookUpTransition(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {

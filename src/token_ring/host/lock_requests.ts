@@ -3,6 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { CallbackQueue } from "../../os/callback_queue.ts";
 import type { LockRequestId } from "../protocol/outbox.ts";
+import type { QuorumReport } from "../wire/ring_control_messages.ts";
 import type { LockListener } from "./ring_lock.ts";
 
 interface RequestEntry {
@@ -92,16 +93,9 @@ export class LockRequests {
     }
   }
 
-  notifyQuorum(
-    hasQuorum: boolean,
-    reachableCount: number,
-    machineCount: number,
-    waitReason?: string,
-  ): void {
+  notifyQuorum(report: QuorumReport): void {
     for (const { listener } of this.#entries.values()) {
-      this.#callbacks.add(() =>
-        listener.quorum(hasQuorum, reachableCount, machineCount, waitReason)
-      );
+      this.#callbacks.add(() => listener.quorum(report));
     }
   }
 }

@@ -136,9 +136,8 @@ export class RingClient implements LockProvider {
       const reply = await nextReply(this.#connection, this.#nodeAddress);
       if (reply === null) throw noReplyError(this.#connection, this.#nodeAddress);
       if (reply.type === "busy") listener.busy(reply.holder, reply.fence);
-      else if (reply.type === "quorum") {
-        listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
-      } else if (reply.type === "done") {
+      else if (reply.type === "quorum") listener.quorum(reply);
+      else if (reply.type === "done") {
         // The node only keeps the lock if the client confirms the grant.
         void this.#connection.send({ type: "alive", sentAt: performance.now() });
         const wasDoneRepeated = await this.#connection.receive() !== undefined;
@@ -283,7 +282,7 @@ class RemoteLock implements LockHandle {
       case "busy":
         return listener?.busy(reply.holder, reply.fence);
       case "quorum":
-        return listener?.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
+        return listener?.quorum(reply);
       case "error":
         return this.#refuse(reply.reason);
       case "lost":

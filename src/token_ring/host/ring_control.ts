@@ -13,6 +13,7 @@ import { ClientLease } from "../protocol/client_lease.ts";
 import {
   decodeRingRequest,
   MAX_CONTROL_FRAME_BYTES,
+  type QuorumReport,
   type RequestTarget,
   type RingCommandRequest,
   type RingLockRequest,
@@ -156,7 +157,7 @@ export class RingControl {
         finalReply.resolve({ type: "done", story: summary, fence, ...repeatField }),
       refused: (reason) => finalReply.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
-      quorum: (...quorum) => void connection.send(quorumReply(...quorum)),
+      quorum: (report) => void connection.send(quorumReply(report)),
     });
     if (cancel === undefined) {
       finalReply.resolve({ type: "error", reason: "this node doesn't accept commands" });
@@ -206,19 +207,8 @@ export class RingControl {
   }
 }
 
-function quorumReply(
-  hasQuorum: boolean,
-  reachableCount: number,
-  machineCount: number,
-  waitsFor?: string,
-): RingReply {
-  return {
-    type: "quorum",
-    hasQuorum,
-    reached: reachableCount,
-    machines: machineCount,
-    ...(waitsFor && { waitsFor }),
-  };
+function quorumReply({ waitsFor, ...counts }: QuorumReport): RingReply {
+  return { type: "quorum", ...counts, ...(waitsFor && { waitsFor }) };
 }
 
 /** Returns the next request, or null if the connection has closed or the request is malformed. */
@@ -321,13 +311,8 @@ export class RingControlSession implements LockListener {
     this.#send({ type: "busy", holder, fence });
   }
 
-  quorum(
-    hasQuorum: boolean,
-    reachableCount: number,
-    machineCount: number,
-    waitReason?: string,
-  ): void {
-    this.#send(quorumReply(hasQuorum, reachableCount, machineCount, waitReason));
+  quorum(report: QuorumReport): void {
+    this.#send(quorumReply(report));
   }
 
   #send(reply: RingReply): void {

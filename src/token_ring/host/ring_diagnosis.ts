@@ -12,7 +12,11 @@ import { findOverruledMembers } from "../protocol/ring_view.ts";
 import { lineAddress, lineName, type Lines } from "../protocol/state_file.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
-import { MAX_REASON_LENGTH, type StartQuorum } from "../wire/ring_control_messages.ts";
+import {
+  MAX_REASON_LENGTH,
+  type QuorumReport,
+  type StartQuorum,
+} from "../wire/ring_control_messages.ts";
 import { PeerActivity } from "./peer_activity.ts";
 import { nodeNames } from "./ring_machines.ts";
 
@@ -205,6 +209,12 @@ export class RingDiagnosis {
       (silence && explainSilence(silence));
     const text = wait !== undefined && cause !== undefined ? `${cause}; ${wait}` : wait ?? cause;
     return text?.slice(0, MAX_REASON_LENGTH);
+  }
+
+  /** What waiting clients are told while there is no quorum. */
+  get noQuorumReport(): QuorumReport {
+    const machines = this.#options.machines.length;
+    return { hasQuorum: false, reached: this.reachableCount, machines, waitsFor: this.obstacle };
   }
 
   /** Returns, once, the description of a wait that hasn't ended quickly; otherwise null. */

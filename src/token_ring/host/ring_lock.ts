@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { RingCommand } from "../wire/ring_control_messages.ts";
+import type { QuorumReport, RingCommand } from "../wire/ring_control_messages.ts";
 
 /** Receives the events of a lock request. Times are on the clock of `performance.now()`. */
 export interface LockListener {
@@ -22,15 +22,7 @@ export interface LockListener {
   refused(reason: string): void;
   /** Another request holds the lock. Repeated periodically. */
   busy(holder: string, fence: number): void;
-  /**
-   * Reports whether a majority of the machines is reachable. Without a majority, this node can't
-   * get the lock.
-   *
-   * @param reached How many of the `machines` are reachable.
-   * @param waitsFor Why the node isn't participating in the ring yet, if that is why there is no
-   * quorum.
-   */
-  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void;
+  quorum(report: QuorumReport): void;
 }
 
 /** Receives the events of a command from another process. */

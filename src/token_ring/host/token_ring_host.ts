@@ -16,7 +16,12 @@ import type { ListState } from "../protocol/state_file.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig, RingMachine } from "../wire/list_datagrams.ts";
 import { ListExchange } from "../wire/list_exchange.ts";
-import type { RingNodeStatus, RingReply, StartQuorum } from "../wire/ring_control_messages.ts";
+import type {
+  QuorumReport,
+  RingNodeStatus,
+  RingReply,
+  StartQuorum,
+} from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { LockRequests } from "./lock_requests.ts";
@@ -80,15 +85,7 @@ export type RingHostEvent =
   /** The token has arrived. `value` is its sequence number, as in the JSON output. */
   | { readonly type: "token"; readonly value: number; readonly epoch: number }
   | { readonly type: "view"; readonly number: number; readonly members: readonly string[] }
-  /** Whether a majority of the machines is reachable. */
-  | {
-    readonly type: "quorum";
-    readonly hasQuorum: boolean;
-    readonly reached: number;
-    readonly machines: number;
-    /** Why the node isn't participating in the ring yet, if that is why there is no quorum. */
-    readonly waitsFor?: string | undefined;
-  }
+  | ({ readonly type: "quorum" } & QuorumReport)
   /** The lock's holder as last seen by this node; null if the lock is free, or if `isUnknown`. */
   | {
     readonly type: "holder";
@@ -521,7 +518,12 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     reached = this.#diagnosis.countAtQuorumChange(reached, hasQuorum);
     const waitsFor = this.#diagnosis.waitDescription;
     this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
-    this.#requests.notifyQuorum(hasQuorum, reached, machines, this.#diagnosis.obstacle);
+    this.#requests.notifyQuorum({
+      hasQuorum,
+      reached,
+      machines,
+      waitsFor: this.#diagnosis.obstacle,
+    });
   }
 
   granted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
@@ -566,32 +568,18 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   /** Notifies the listener of a new request about what is blocking the request. */
   #notifyWaiter(listener: LockListener, request: LockRequestId): void {
-    const { hasQuorum } = this.#ring.status;
-    const { machines, self } = this.#options;
     if (!this.#requests.isWaiting(request)) return;
-    if (hasQuorum === false) {
-      listener.quorum(
-        false,
-        this.#diagnosis.reachableCount,
-        machines.length,
-        this.#diagnosis.obstacle,
-      );
-    } else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
+    if (this.#ring.status.hasQuorum === false) listener.quorum(this.#diagnosis.noQuorumReport);
+    else if (this.#holder?.node === this.#options.self) {
+      listener.busy(this.name, this.#holder.fence);
+    }
   }
 
   /** Warns the node's user, and the clients in other processes that wait for the lock. */
   #reportObstacle(reason: string, isStartWait = false): void {
     this.#emit({ type: "warning", reason, ...(isStartWait && { isStartWait }) });
     if (this.#ring.status.hasQuorum !== false) return;
-    const { length } = this.#options.machines;
-    this.#applyInput(() =>
-      this.#requests.notifyQuorum(
-        false,
-        this.#diagnosis.reachableCount,
-        length,
-        this.#diagnosis.obstacle,
-      )
-    );
+    this.#applyInput(() => this.#requests.notifyQuorum(this.#diagnosis.noQuorumReport));
   }
 
   /** Updates the lock's holder after another node's heartbeat, or its absence. */

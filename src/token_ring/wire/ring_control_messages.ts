@@ -173,6 +173,18 @@ const statusFields = {
   udp: optional(udpStatus),
 };
 
+const quorumFields = {
+  hasQuorum: boolean,
+  /** How many of the `machines` reply. */
+  reached: machineCount,
+  machines: machineCount,
+  /** Why the node isn't participating in the ring yet, if that is why there is no quorum. */
+  waitsFor: optional(reason),
+};
+
+/** Whether a majority of the machines is reachable. Without one, the node can't get the lock. */
+export type QuorumReport = Infer<typeof quorumFields>;
+
 const REPLIES = {
   /**
    * The client holds the lock, and must stop using it by `until`. That time is on the client's own
@@ -187,13 +199,7 @@ const REPLIES = {
   unlocked: {},
   /** Another client holds the lock. Sent repeatedly. */
   busy: { holder: name, fence },
-  /** Whether a majority replies, as in the status. Without one the lock can't be granted. */
-  quorum: {
-    hasQuorum: boolean,
-    reached: machineCount,
-    machines: machineCount,
-    waitsFor: optional(reason),
-  },
+  quorum: quorumFields,
   status: statusFields,
   /** The command has completed. */
   done: {

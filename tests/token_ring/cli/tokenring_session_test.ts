@@ -156,7 +156,7 @@ Deno.test("fast tokens are printed in batches, completely, and before later even
 
 Deno.test("a missing quorum is described in a sentence", () => {
   assert.equal(
-    describeNoQuorum(2, 5),
+    describeNoQuorum({ reached: 2, machines: 5 }),
     "no quorum: only 2 of 5 machines answer; 3 are needed, so this node can't get the lock",
   );
 });

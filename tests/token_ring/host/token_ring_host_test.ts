@@ -10,6 +10,7 @@ import {
 } from "../../../src/token_ring/host/ring_machines.ts";
 import { type RingHostEvent, RingNode } from "../../../src/token_ring/host/ring_node.ts";
 import type { RingMachine } from "../../../src/token_ring/wire/list_datagrams.ts";
+import type { QuorumReport } from "../../../src/token_ring/wire/ring_control_messages.ts";
 import { RingDatagramKind } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -48,7 +49,7 @@ class RecordingListener implements LockListener {
     this.#record(`busy ${holder}`);
   }
 
-  quorum(hasQuorum: boolean): void {
+  quorum({ hasQuorum }: QuorumReport): void {
     this.#record(`quorum ${hasQuorum}`);
   }
 
