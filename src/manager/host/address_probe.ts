@@ -32,9 +32,8 @@ export async function probeAddress(
   ownId: number,
   options: ProbeOptions,
 ): Promise<Responder> {
-  let connection: TcpConnection | undefined;
   try {
-    connection = await connectTcp("process", address, {
+    using connection = await connectTcp("process", address, {
       ...options,
       timeoutMs: options.timeoutMs ?? CONNECT_TIMEOUT_MS,
       deadlineMs: options.timeoutMs ?? REPLY_TIMEOUT_MS,
@@ -45,8 +44,6 @@ export async function probeAddress(
   } catch {
     // A proxy accepts connections even if no process is behind it, and other servers reject the probe.
     return "nobody";
-  } finally {
-    connection?.close();
   }
 }
 

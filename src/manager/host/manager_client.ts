@@ -277,9 +277,8 @@ export async function defaultListenAddress(
     await retryWhileUnavailable(requestList, retry);
   }
   if (!isLoopback(manager.host)) {
-    const connection = await connectTcp("manager", manager, { timeoutMs, peerIsServer: true });
+    using connection = await connectTcp("manager", manager, { timeoutMs, peerIsServer: true });
     const { host } = connection.local;
-    connection.close();
     if (!isLoopback(host)) return { host, port: 0 };
   }
   const listensOnAllInterfaces = await findExternalHost(manager, 4) !== null;

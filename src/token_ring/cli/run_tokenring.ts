@@ -169,16 +169,12 @@ export async function runTokenringStatus(
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines);
   const listen = await resolveListenAddress(options, machines[self]!, terminal);
-  const client = await RingClient.connect(
+  using client = await RingClient.connect(
     await localNodeAddress({ machines, self, leaseMs: lease, authenticator, listen }),
   );
-  try {
-    const status = await client.status();
-    terminal.event({ event: "status", ...status });
-    terminal.result(describeStatus(status, null));
-    if (status.udp !== undefined) terminal.result(`UDP: ${describeUdp(status.udp)}`);
-  } finally {
-    client.close();
-  }
+  const status = await client.status();
+  terminal.event({ event: "status", ...status });
+  terminal.result(describeStatus(status, null));
+  if (status.udp !== undefined) terminal.result(`UDP: ${describeUdp(status.udp)}`);
   return 0;
 }

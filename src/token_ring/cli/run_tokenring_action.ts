@@ -47,7 +47,7 @@ export async function runTokenringAction(
   const checkedAddress = await checkNode(nodeAddress, command, options.dead);
   using signals = catchSignals();
   // Closing the connection cancels a lock request.
-  const client = await RingClient.connect(checkedAddress);
+  using client = await RingClient.connect(checkedAddress);
   const interruption = Promise.withResolvers<number>();
   let waitReasonSuffix = "";
   const timer = new AwakeTimer(timeout ?? Infinity, () => {
@@ -94,7 +94,6 @@ export async function runTokenringAction(
     timer.stop();
     tryTimer?.stop();
     terminal.progress("");
-    client.close();
   }
 }
 
@@ -108,7 +107,7 @@ async function checkNode(
   command: RingCommand,
   deadNames: readonly string[] | undefined,
 ): Promise<RingNodeAddress> {
-  const client = await RingClient.connect(nodeAddress).catch((error) => {
+  using client = await RingClient.connect(nodeAddress).catch((error) => {
     if (error.cause instanceof RejectedError || error.cause instanceof NoHandshakeError) {
       throw error;
     }
@@ -117,14 +116,10 @@ async function checkNode(
       cause: error,
     });
   });
-  try {
-    const status = await client.status();
-    if (status.takesCommands || deadNames !== undefined) return client.nodeAddress;
-    throw new Error(
-      `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a permanent ` +
-        "node first",
-    );
-  } finally {
-    client.close();
-  }
+  const status = await client.status();
+  if (status.takesCommands || deadNames !== undefined) return client.nodeAddress;
+  throw new Error(
+    `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a permanent ` +
+      "node first",
+  );
 }

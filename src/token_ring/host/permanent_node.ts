@@ -109,11 +109,10 @@ async function addOwnerToError(
 
 /** Requests the handover, and waits until the address is free. */
 async function takeOver(address: RingNodeAddress, stop: AbortSignal): Promise<void> {
-  const client = await RingClient.connect(address).catch(() => null);
+  using client = await RingClient.connect(address).catch(() => null);
   if (client === null) return;
   const close = () => client.close();
   stop.addEventListener("abort", close);
   await client.takeOver();
   stop.removeEventListener("abort", close);
-  client.close();
 }

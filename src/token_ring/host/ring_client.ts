@@ -31,7 +31,7 @@ const TIMEOUT_REASON = "no reply within 5 s";
 export class NoReplyError extends Error {}
 
 /** A client for one request. */
-export class RingClient implements LockProvider {
+export class RingClient implements LockProvider, Disposable {
   #connection: TcpConnection;
   #nodeAddress: RingNodeAddress;
 
@@ -160,6 +160,10 @@ export class RingClient implements LockProvider {
 
   close(): void {
     this.#connection.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 }
 
