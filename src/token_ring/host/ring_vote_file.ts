@@ -126,7 +126,7 @@ export async function readLastVoteFile(
   owner: Omit<StateOwner, "self" | "leaseMs">,
   stateFile: string | undefined,
 ): Promise<VoteFileContents | null> {
-  const path = stateFile ?? requireDefaultVotePath(owner.list, owner.node);
+  const path = stateFile ?? defaultVotePath(owner.list, owner.node);
   const contents = await readOwnFile(path, owner);
   if (contents !== null || stateFile !== undefined) return contents;
   const files = findOwnFiles(await readFolder(path, owner), owner);
@@ -150,26 +150,17 @@ function writeVoteFile(
 }
 
 /**
- * Like {@linkcode defaultVotePath}, but throws instead of returning null.
+ * Returns the default path of a node's file, below the XDG state folder.
  *
  * @throws {VoteFileError} if the environment names no home or state folder.
  */
-export function requireDefaultVotePath(listId: string, nodeName: string): string {
-  const path = defaultVotePath(listId, nodeName);
-  if (path !== null) return path;
-  throw new VoteFileError("HOME isn't set, so there is no folder for the node's last vote");
-}
-
-/**
- * Returns the default path of a node's file, below the XDG state folder.
- *
- * @returns null if the environment names no home or state folder.
- */
-export function defaultVotePath(listId: string, nodeName: string): string | null {
+export function defaultVotePath(listId: string, nodeName: string): string {
   const home = Deno.env.get("HOME") || Deno.env.get("USERPROFILE");
   const stateFolder = Deno.env.get("XDG_STATE_HOME") ||
-    (home === undefined || home === "" ? null : join(home, ".local", "state"));
-  if (stateFolder === null) return null;
+    (home && join(home, ".local", "state"));
+  if (!stateFolder) {
+    throw new VoteFileError("HOME isn't set, so there is no folder for the node's last vote");
+  }
   const fileName = `${listId}-${nodeName.replaceAll(":", "%3A")}.json`;
   const userPath = join(stateFolder, "mpcomm", "tokenring", fileName);
   const isRootInUserHome = Deno.uid() === 0 && home && userPath.startsWith(join(home, "/")) &&

@@ -37,7 +37,7 @@ import {
   toMachineLines,
 } from "./ring_machines.ts";
 import { RingTokenLink } from "./ring_token_link.ts";
-import { requireDefaultVotePath, RingVoteFile } from "./ring_vote_file.ts";
+import { defaultVotePath, RingVoteFile } from "./ring_vote_file.ts";
 import { SleepDetector } from "./sleep_detector.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 
@@ -179,7 +179,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     try {
       requireVerifiableAddress(name, socket.foreignAddress, machines);
       const boundAddress = formatAddress(socket.address);
-      const path = stateFile ?? requireDefaultVotePath(list, name);
+      const path = stateFile ?? defaultVotePath(list, name);
       const lock = fileLock.use(new VoteFileLock(path, name));
       const lines = toMachineLines(machines);
       const owner = { list, ring, lines, boundAddress, node: name, self, leaseMs, lock };
@@ -293,11 +293,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     return this.#nodeName(this.#options.self);
   }
 
-  /** The socket's traffic counters. */
-  get counts(): Readonly<DatagramCounts> {
-    return this.#socket.counts;
-  }
-
   /** Returns whether a machine in the file has this IP address. */
   isMachineHost(host: string): boolean {
     return this.#destinations.hasHost(host);
@@ -369,7 +364,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   get stats(): RingStats {
     return {
       ...this.status,
-      ...this.counts,
+      ...this.#socket.counts,
       ...this.#requests.counts,
       blockReason: this.#diagnosis.blockReason,
     };
@@ -403,7 +398,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const request = this.#requests.add(listener);
     this.#applyInput(() => this.#ring.lock(request, this.#now(), listener.isGuarded));
     this.#notifyWaiter(listener, request);
-    return this.#createHandle(request);
+    return { unlock: () => Promise.resolve(this.#unlock(request)) };
   }
 
   /**
@@ -549,15 +544,6 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   // --- locks
-
-  #createHandle(request: LockRequestId): LockHandle {
-    return {
-      unlock: () => {
-        this.#unlock(request);
-        return Promise.resolve();
-      },
-    };
-  }
 
   #unlock(request: LockRequestId): void {
     const wasHolder = this.#requests.remove(request);

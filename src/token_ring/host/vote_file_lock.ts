@@ -24,19 +24,6 @@ export class VoteFileLock implements Disposable {
     }
   }
 
-  /**
-   * Locks an existing file. Returns null unless the kernel confirms that no other process holds the
-   * lock.
-   */
-  static tryAcquire(path: string): VoteFileLock | null {
-    try {
-      const lock = new VoteFileLock(path, "");
-      return lock.#lock.file === null ? null : lock;
-    } catch {
-      return null;
-    }
-  }
-
   /** Renames `tempPath` to `path`, and moves the lock to the new file. */
   replace(tempPath: string, path: string): void {
     const newFile = Deno.openSync(tempPath);

@@ -293,7 +293,7 @@ ioTest("the file of a node that still runs with its previous list isn't taken ov
 
 ioTest("the default path is below the XDG state folder", () => {
   const path = defaultVotePath("0123", "a:b");
-  assert.ok(path === null || /mpcomm.tokenring.0123-a%3Ab\.json$/.test(path), String(path));
+  assert.ok(/mpcomm.tokenring.0123-a%3Ab\.json$/.test(path), path);
 });
 
 testWith("root")(

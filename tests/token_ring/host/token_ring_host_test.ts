@@ -242,7 +242,7 @@ ioTest("a client that is silent for longer than a lease loses the lock", async (
 ioTest("a fast token goes over connections, with hardly any datagrams", async () => {
   await using all = await Nodes.open(3, 0);
   all.nodes[0]!.start();
-  const sent = (): number => all.nodes.reduce((sum, { counts }) => sum + counts.datagrams, 0);
+  const sent = (): number => all.nodes.reduce((sum, { stats }) => sum + stats.datagrams, 0);
   // Until there is a connection tokens are datagrams. Whenever it pauses, some are acknowledged.
   for (let isFlying = false; !isFlying;) {
     const hopsBefore = all.hops;
