@@ -5,10 +5,7 @@ import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { Refusals } from "../../codec/refusals.ts";
 import type { UdpStatus } from "../../codec/udp_status.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
 import { advertisedAddress, listedListenAddress } from "../../net/bind.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import type { SocketOptions } from "../../net/udp/udp_driver.ts";
 import { type AwaitedPeer, explainsSilence, type UdpMonitor } from "../../net/udp_monitor.ts";
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
@@ -31,7 +28,7 @@ import type {
   RumorId,
 } from "../protocol/messages.ts";
 import { AddressChecker } from "./address_checker.ts";
-import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
+import { type GossipTraffic, GossipTransport, type TransportOptions } from "./gossip_transport.ts";
 
 /** How long a node that has left waits for its last messages to be sent. */
 const DRAIN_TIMEOUT_MS: Millis = 10_000;
@@ -43,6 +40,7 @@ const OUTSIDER_REMEDY =
 export interface GossipHostOptions
   extends
     MongeringOptions,
+    TransportOptions,
     Pick<GossipOptions, "name" | "fanout" | "intervalMs" | "antiEntropyMs" | "usesNeighbors"> {
   /** The node's address in the machines file. */
   readonly address: Address;
@@ -57,15 +55,6 @@ export interface GossipHostOptions
   readonly keepBytes?: number;
   /** @default {DEFAULT_KEEP_RUMORS} */
   readonly keepRumors?: number;
-  /**
-   * The emulated link for outgoing datagrams.
-   *
-   * @default {{}}
-   */
-  readonly link?: Partial<LinkSpec>;
-  /** Authenticates peers; by default all are admitted. */
-  readonly authenticator?: Authenticator | undefined;
-  readonly socketOptions?: SocketOptions | undefined;
   readonly onWarning?: (reason: string) => void;
   /** Called with each event, after the node has handled the event. */
   readonly onEvent: (event: GossipEvent) => void;
@@ -121,9 +110,7 @@ export class GossipHost implements GossipOutbox {
         endTurn: () => host?.endTurn(),
         needsTurn: () => host?.needsTurn() ?? false,
       },
-      options.link,
-      options.authenticator,
-      options.socketOptions,
+      options,
     );
     host = new GossipHost(options, transport);
     transport.scheduleTurn();

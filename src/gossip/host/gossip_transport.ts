@@ -58,6 +58,14 @@ export interface GossipHandler extends PortCheckHandler {
   needsTurn(): boolean;
 }
 
+export interface TransportOptions {
+  /** The emulated link for outgoing datagrams. TCP is unaffected. */
+  readonly link?: Partial<LinkSpec> | undefined;
+  /** Authenticates peers; by default all are admitted. */
+  readonly authenticator?: Authenticator | undefined;
+  readonly socketOptions?: SocketOptions | undefined;
+}
+
 export interface GossipTraffic {
   /** Messages sent as datagrams. */
   readonly datagrams: number;
@@ -87,19 +95,16 @@ export class GossipTransport {
   /**
    * Binds an address, for UDP and TCP.
    *
-   * @param link The emulated link for outgoing datagrams. TCP is unaffected.
    * @throws {Error} with a one-line message that names the address, if the address is unavailable.
    */
   static async open(
     address: ListenAddress,
     handler: GossipHandler,
-    link: Partial<LinkSpec> = {},
-    authenticator?: Authenticator,
-    socketOptions?: SocketOptions,
+    options: TransportOptions = {},
   ): Promise<GossipTransport> {
     for (let attempt = 1;; attempt++) {
       try {
-        return await GossipTransport.#bind(address, handler, link, authenticator, socketOptions);
+        return await GossipTransport.#bind(address, handler, options);
       } catch (error) {
         // The port that was free for UDP may be taken for TCP.
         if (address.port !== 0 || attempt === BIND_ATTEMPTS) throw error;
@@ -110,9 +115,7 @@ export class GossipTransport {
   static async #bind(
     address: ListenAddress,
     handler: GossipHandler,
-    link: Partial<LinkSpec>,
-    authenticator: Authenticator | undefined,
-    socketOptions: SocketOptions | undefined,
+    { link = {}, authenticator, socketOptions }: TransportOptions,
   ): Promise<GossipTransport> {
     let transport: GossipTransport | null = null;
     const socket = await DatagramSocket.open(
@@ -201,7 +204,7 @@ export class GossipTransport {
    */
   checkPort(address: string): void {
     const to = readAddress(address);
-    if (to !== null) this.#portChecker.check(to);
+    if (to !== null) void this.#portChecker.check(to);
   }
 
   /** Starts a monitor on the socket, which the caller must close. */
@@ -302,35 +305,22 @@ class PortChecker {
   }
 
   /** Checks an address, unless that address is already being checked. */
-  check(address: Address): void {
+  async check(address: Address): Promise<void> {
     const key = formatAddress(address);
     if (this.#inFlight.has(key) || this.#inFlight.size >= MAX_PORT_CHECKS) return;
     const abort = new AbortController();
     this.#inFlight.set(key, abort);
-    void this.#check(key, address, abort.signal);
+    const options = { timeoutMs: PORT_CHECK_TIMEOUT_MS, signal: abort.signal };
+    const failure = await openTcp("node", address, options)
+      .then((connection) => connection.close()).catch((error: Error) => error);
+    this.#inFlight.delete(key);
+    if (abort.signal.aborted) return;
+    if (failure === undefined) this.#handler.accepted(key);
+    else if (failure.cause instanceof Deno.errors.ConnectionRefused) this.#handler.refused(key);
   }
 
   /** Aborts all checks. */
   close(): void {
     for (const abort of this.#inFlight.values()) abort.abort();
-  }
-
-  async #check(key: string, address: Address, signal: AbortSignal): Promise<void> {
-    const result = await this.#connect(address, signal);
-    this.#inFlight.delete(key);
-    if (result !== null && !signal.aborted) this.#handler[result](key);
-  }
-
-  async #connect(address: Address, signal: AbortSignal): Promise<keyof PortCheckHandler | null> {
-    try {
-      const connection = await openTcp("node", address, {
-        timeoutMs: PORT_CHECK_TIMEOUT_MS,
-        signal,
-      });
-      connection.close();
-      return "accepted";
-    } catch (error) {
-      return (error as Error).cause instanceof Deno.errors.ConnectionRefused ? "refused" : null;
-    }
   }
 }

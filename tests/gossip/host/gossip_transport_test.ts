@@ -32,7 +32,7 @@ class Endpoint implements GossipHandler, AsyncDisposable {
     } = {},
   ): Promise<Endpoint> {
     const end = new Endpoint();
-    end.transport = await GossipTransport.open({ host, port }, end, link);
+    end.transport = await GossipTransport.open({ host, port }, end, { link });
     return end;
   }
 
