@@ -35,11 +35,17 @@ const DAMAGED_SUFFIX = ".damaged";
 
 const NO_LINES = new Uint8Array();
 
+/** A torn write that was removed from the end of a file. */
+export interface Repair {
+  readonly path: string;
+  readonly bytes: number;
+  /** The file that has those bytes now, if they included whole lines. */
+  readonly savedTo?: string | undefined;
+}
+
 interface OpenedLog {
-  readonly size: number;
   readonly tail: LogTail;
-  /** The file to which whole lines were moved from the end of the log, if any were. */
-  readonly savedTo?: string;
+  readonly repair: Repair | null;
 }
 
 /** Another process is using the log. */
@@ -96,7 +102,7 @@ export class LogFile {
     } catch (error) {
       if (!(error instanceof LockedError)) throw error;
       file.#lockError = error.message;
-      return { file, size: error.tail.length, tail: error.tail };
+      return { file, tail: error.tail, repair: null };
     }
   }
 
@@ -223,19 +229,38 @@ export class LogFile {
     return true;
   }
 
+  /**
+   * Opens and locks the file, reads its tail, and removes a torn write.
+   *
+   * @throws {Error} naming the file, if it can't be used.
+   */
   async #openAndLock(beforeRepair?: () => Promise<void>): Promise<OpenedLog> {
-    const { info, tail, hasSavedLines } = await openAndLock(
-      this.#lock,
-      this.#path,
-      this.#id,
-      this.#mode,
-      beforeRepair,
-    );
-    this.#lengthBytes = tail.length;
-    this.#checkpointOffset = tail.checkpointOffset;
-    this.#writtenAt = info.mtime?.getTime() ?? Date.now();
-    this.#mode ??= info.mode;
-    return { size: info.size, tail, ...hasSavedLines && { savedTo: this.#path + DAMAGED_SUFFIX } };
+    const path = this.#path;
+    for (let attempt = 1;; attempt++) {
+      const file = await openFile(path, this.#mode);
+      using cleanup = new DisposableStack();
+      cleanup.defer(() => this.#lock.release());
+      const { info, tail } = await lockAndReadTail(this.#lock, file, path, this.#id);
+      // The previous lock holder may have rotated the file and released the lock after this process
+      // opened the file.
+      if (attempt < MAX_REPLACEMENTS && !isFileAtPath(info, path)) continue;
+      await beforeRepair?.();
+      await undoRotation(path, info);
+      const savedTo = await saveLinesAfter(tail.length, file, info.size, path);
+      const bytes = info.size - tail.length;
+      // Truncate only if necessary, because daily rotation relies on the modification time.
+      if (bytes > 0) await file.truncate(tail.length);
+      // The file may be new, or its last writer may have been killed before a sync.
+      await syncFile(file, path, "data")
+        .then(() => syncParentFolder(resolvePath(path)))
+        .catch((error) => Promise.reject(toWriteError(path, error)));
+      cleanup.move();
+      this.#lengthBytes = tail.length;
+      this.#checkpointOffset = tail.checkpointOffset;
+      this.#writtenAt = info.mtime?.getTime() ?? Date.now();
+      this.#mode ??= info.mode;
+      return { tail, repair: bytes > 0 ? { path, bytes, savedTo } : null };
+    }
   }
 
   /** Opens the file that is now at the path. Returns the header that must be written first. */
@@ -262,56 +287,18 @@ async function undoWrite(file: Deno.FsFile, byteCount: number): Promise<void> {
 }
 
 /**
- * Opens and locks a file, and reads its tail.
- *
- * @throws {Error} naming the file, if it can't be used.
- */
-async function openAndLock(
-  lock: FileLock,
-  path: string,
-  id: MemberId,
-  mode: number | null,
-  beforeRepair?: () => Promise<void>,
-) {
-  for (let attempt = 1;; attempt++) {
-    const file = await openFile(path, mode);
-    try {
-      const { info, tail } = await lockAndReadTail(lock, file, path, id);
-      // The previous lock holder may have rotated the file and released the lock after this process
-      // opened the file.
-      if (attempt === MAX_REPLACEMENTS || isFileAtPath(info, path)) {
-        await beforeRepair?.();
-        await undoRotation(path, info);
-        const hasSavedLines = await saveLinesAfter(tail.length, file, info.size, path);
-        // Truncate only if necessary, because daily rotation relies on the modification time.
-        if (tail.length < info.size) await file.truncate(tail.length);
-        // The file may be new, or its last writer may have been killed before a sync.
-        await syncFile(file, path, "data")
-          .then(() => syncParentFolder(resolvePath(path)))
-          .catch((error) => Promise.reject(toWriteError(path, error)));
-        return { info, tail, hasSavedLines };
-      }
-    } catch (error) {
-      lock.release();
-      throw error;
-    }
-    lock.release();
-  }
-}
-
-/**
  * Appends the end of a log to another file before it is truncated, if it has whole lines. They follow
  * zeros, which a crash leaves in unsynced data. But a damaged disk leaves them anywhere, and the
- * coordinator won't deliver acknowledged messages again.
+ * coordinator won't deliver acknowledged messages again. Returns that file's path, if it was written.
  */
 async function saveLinesAfter(
   offset: number,
   log: Deno.FsFile,
   size: number,
   logPath: string,
-): Promise<boolean> {
+): Promise<string | undefined> {
   const bytes = await readRange(log, offset, size);
-  if (!bytes.includes(0) || !bytes.includes("\n".charCodeAt(0))) return false;
+  if (!bytes.includes(0) || !bytes.includes("\n".charCodeAt(0))) return undefined;
   const path = logPath + DAMAGED_SUFFIX;
   try {
     await Deno.writeFile(path, bytes, { append: true, mode: OWNER_ONLY });
@@ -321,7 +308,7 @@ async function saveLinesAfter(
   } catch (error) {
     throw toWriteError(path, error);
   }
-  return true;
+  return path;
 }
 
 async function openFile(path: string, mode: number | null): Promise<Deno.FsFile> {

@@ -33,6 +33,7 @@ import type {
 import { showsRestore } from "../../persistent/protocol/store_history.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 import { DeliveryRoute } from "./delivery_route.ts";
+import type { Repair } from "./log_file.ts";
 import {
   formatQueuedCount,
   type MsendOutcome,
@@ -80,11 +81,7 @@ export class ParticipantHost {
   #closePromise: Promise<void> | null = null;
 
   /** The files from which a torn last line was removed. */
-  readonly repairs: {
-    readonly path: string;
-    readonly bytes: number;
-    readonly savedTo?: string | undefined;
-  }[] = [];
+  readonly repairs: Repair[] = [];
 
   /**
    * Opens the log and its queue. The host doesn't contact the coordinator or open a port until the
@@ -100,8 +97,7 @@ export class ParticipantHost {
         queueRepairedBytes = await queue.load();
       });
       const host = new ParticipantHost(options, log, queue);
-      const { repairedBytes: bytes, savedTo } = log;
-      if (bytes > 0) host.repairs.push({ path: options.log, bytes, savedTo });
+      if (log.repair !== null) host.repairs.push(log.repair);
       if (queueRepairedBytes > 0) {
         host.repairs.push({ path: queue.path, bytes: queueRepairedBytes });
       }

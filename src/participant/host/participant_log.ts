@@ -12,7 +12,7 @@ import { LineBuffer } from "../../os/line_buffer.ts";
 import { pause } from "../../os/pause.ts";
 import { applyMarker, type LogMarker, type LogState } from "../../persistent/protocol/log_state.ts";
 import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
-import { LogFile } from "./log_file.ts";
+import { LogFile, type Repair } from "./log_file.ts";
 import { formatMarkerLine } from "./log_markers.ts";
 import type { Rotation } from "./log_rotation.ts";
 import { MessageLineWriter } from "./participant_log_line.ts";
@@ -60,10 +60,8 @@ export class ParticipantLog {
   #hasAbandonedBatch = false;
   #isClosed = false;
 
-  /** The size of the torn last line that was removed on opening, or 0. */
-  readonly repairedBytes: number;
-  /** The file that has those bytes now, if they included whole lines. */
-  readonly savedTo: string | undefined;
+  /** What was removed on opening, if anything. */
+  readonly repair: Repair | null;
 
   /**
    * Opens or creates a member's log. If another process holds the lock, call {@linkcode claim}
@@ -78,15 +76,14 @@ export class ParticipantLog {
     rotation?: Rotation,
     beforeRepair?: () => Promise<void>,
   ): Promise<ParticipantLog> {
-    const { file, size, tail, savedTo } = await LogFile.open(path, id, rotation, beforeRepair);
-    return new ParticipantLog(file, tail.state, size - tail.length, savedTo);
+    const { file, tail, repair } = await LogFile.open(path, id, rotation, beforeRepair);
+    return new ParticipantLog(file, tail.state, repair);
   }
 
-  private constructor(file: LogFile, state: LogState, repairedBytes: number, savedTo?: string) {
+  private constructor(file: LogFile, state: LogState, repair: Repair | null) {
     this.#file = file;
     this.#state = this.#durableState = state;
-    this.repairedBytes = repairedBytes;
-    this.savedTo = savedTo;
+    this.repair = repair;
   }
 
   /** The state including all appended lines, synced or not. */

@@ -165,7 +165,7 @@ ioTest("a last line that is torn at any position is truncated", async () => {
   for (let length = end; length < whole.length; length++) {
     await Deno.writeFile(path, whole.subarray(0, length));
     const log = await ParticipantLog.open(path, "a");
-    assert.deepEqual([log.state.logged, log.repairedBytes], [2, length - end]);
+    assert.deepEqual([log.state.logged, log.repair?.bytes ?? 0], [2, length - end]);
     log.append([message(3)]);
     await log.flush();
     await log.close();
@@ -183,7 +183,7 @@ testLog("zeros are truncated, and the lines after them are kept in another file"
   assert.equal(log.state.logged, 3);
   const kept = await Deno.readFile(path);
   assert.ok(!kept.includes(0));
-  assert.deepEqual(await Deno.readFile(log.savedTo!), whole.slice(kept.length));
+  assert.deepEqual(await Deno.readFile(log.repair!.savedTo!), whole.slice(kept.length));
 });
 
 testLog("a torn marker in a new log is truncated", async (path) => {
