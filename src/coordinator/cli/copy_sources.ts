@@ -56,7 +56,10 @@ export async function openSource(
   options: SourceOptions,
 ): Promise<CopySource> {
   const natsLocation = option === undefined ? null : parseNatsUrl(option, pathOrUrl);
-  if (natsLocation !== null) return await openReplicated(option!, natsLocation, options);
+  if (natsLocation !== null) {
+    const open = () => openReplicated(option!, natsLocation, options);
+    return await withServerErrors(option!, natsLocation, open);
+  }
   const wrapError = (error: Error) =>
     inputError(
       error,
@@ -88,17 +91,10 @@ async function openReplicated(
 ): Promise<CopySource> {
   const name = formatNatsUrl(natsLocation);
   await using cleanup = new AsyncDisposableStack();
-  const jetStream = await withServerErrors(
-    option,
-    natsLocation,
-    () => JetStream.connect(natsLocation),
-  );
-  cleanup.defer(() => jetStream.close());
+  const jetStream = cleanup.use(await JetStream.connect(natsLocation));
   const store = new ReplicatedStore(jetStream, signal);
-  await withServerErrors(option, natsLocation, async () => {
-    if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
-    if (!mayBeInUse) await refuseIfInUse(store);
-  });
+  if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
+  if (!mayBeInUse) await refuseIfInUse(store);
   cleanup.move();
   return {
     name,

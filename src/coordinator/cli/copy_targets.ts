@@ -67,7 +67,13 @@ export async function openTarget(
   options: TargetOptions,
 ): Promise<CopyTarget> {
   const location = parseNatsUrl(option, pathOrUrl);
-  if (location !== null) return await openReplicated(option, location, options);
+  if (location !== null) {
+    return await withServerErrors(
+      option,
+      location,
+      () => openReplicated(option, location, options),
+    );
+  }
   return openFile(option, pathOrUrl, options.source, false, (existingFile) => {
     existingFile.requireStore();
     if (!options.mayReplace) throw storeExistsError(pathOrUrl);
@@ -148,15 +154,14 @@ async function openReplicated(
 ): Promise<CopyTarget> {
   const name = formatNatsUrl(location);
   await using cleanup = new AsyncDisposableStack();
-  const jetStream = await withServerErrors(option, location, () => JetStream.connect(location));
-  cleanup.defer(() => jetStream.close());
+  const jetStream = cleanup.use(await JetStream.connect(location));
   const store = new ReplicatedStore(jetStream, signal);
   const requireReplaceable = async () => {
     if (!mayReplace && await store.isUsed()) throw inputError(storeExistsError(name), option);
     await refuseIfInUse(store);
   };
-  await withServerErrors(option, location, requireReplaceable);
-  const existingHead = await withServerErrors(option, location, () => store.head());
+  await requireReplaceable();
+  const existingHead = await store.head();
   cleanup.move();
   let isIncomplete = false;
   return {

@@ -75,7 +75,7 @@ export async function openReplica(
   const jetStream = await withRetries(() => JetStream.connect(location));
   if (jetStream === null) return null;
   await using cleanup = new AsyncDisposableStack();
-  cleanup.defer(() => jetStream.close());
+  cleanup.use(jetStream);
   const monitors = options.monitor ?? defaultMonitors(location);
   const needsDisk = options.acknowledge !== "majority";
   const detectAndCheckDurability = async (
@@ -123,9 +123,9 @@ export async function openReplica(
   cleanup.defer(() => host.close());
 
   if (options.fresh) {
-    await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
+    await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.admin.destroy()));
   }
-  await withRetries(() => jetStream.create());
+  await withRetries(() => jetStream.admin.create());
   if (isNewStream) acknowledgement = await detectAndCheckDurability(detectDurability);
   const stream = await withRetries(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;

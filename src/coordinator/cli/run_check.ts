@@ -92,13 +92,9 @@ function checkNatsStore(
   copyOptions: CopyOptions,
 ): Promise<CheckOutcome> {
   return withServerErrors(option, location, async () => {
-    const jetStream = await JetStream.connect(location);
-    try {
-      if (!isRepair) return toCheckOutcome(await checkStream(jetStream, copyOptions));
-      await refuseIfInUse(new ReplicatedStore(jetStream, copyOptions.signal));
-      return await repairStream(jetStream, copyOptions);
-    } finally {
-      await jetStream.close();
-    }
+    await using jetStream = await JetStream.connect(location);
+    if (!isRepair) return toCheckOutcome(await checkStream(jetStream, copyOptions));
+    await refuseIfInUse(new ReplicatedStore(jetStream, copyOptions.signal));
+    return await repairStream(jetStream, copyOptions);
   });
 }

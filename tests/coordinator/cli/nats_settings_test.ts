@@ -96,7 +96,7 @@ ioTest("no write is confirmed after an unsafe change", WITH_SERVER, async () => 
   await using cluster = await NatsCluster.start({ size: 1 });
   await using operator = await administer(cluster);
   await using jetStream = await open(cluster.addresses);
-  await jetStream.create();
+  await jetStream.admin.create();
   for (const [i, stream] of ["mpcomm", "KV_mpcomm"].entries()) {
     await operator.edit(stream, { max_msg_size: 65536 });
     assert.match(`${await append(jetStream, i + 1)}`, /has max_msg_size 65536/);
@@ -155,7 +155,7 @@ ioTest("an old server drops no entry at max_bytes", { ignore: !OLD_SERVER }, asy
   await using cluster = await NatsCluster.start({ size: 1, syncs: false, ...OLD_SERVER });
   await using operator = await administer(cluster);
   await using jetStream = await open(cluster.addresses);
-  await jetStream.create();
+  await jetStream.admin.create();
   await append(jetStream, 1);
   const { bytes } = (await jetStream.describe())!.state;
   await operator.edit("mpcomm", { max_bytes: 2 * bytes - 1 });

@@ -144,7 +144,7 @@ async function replaceStream(
   });
   await jetStream.admin.deleteStream();
   if (!isMarkerWritten) await writeMarker();
-  await jetStream.create();
+  await jetStream.admin.create();
 }
 
 /** Appends the entries of one copy: first all messages, then all answers. */

@@ -74,7 +74,7 @@ const WRITE_CALL_TYPES: ReadonlySet<Call["type"]> = new Set([
  * A connection to the NATS servers, which fails over to another server when the connected server
  * fails.
  */
-export class JetStream {
+export class JetStream implements AsyncDisposable {
   readonly admin: StreamAdmin;
   readonly quota = new ServerQuota();
   /** Called whenever {@linkcode problem} may have changed. */
@@ -182,14 +182,6 @@ export class JetStream {
     return (await this.admin.inspect()).stream;
   }
 
-  create(): Promise<void> {
-    return this.admin.create();
-  }
-
-  destroy(): Promise<void> {
-    return this.admin.destroy();
-  }
-
   /**
    * @throws {UnusableStoreError} if the login doesn't have the permission that {@linkcode
    * replyToPings} needs.
@@ -254,6 +246,10 @@ export class JetStream {
   async close(): Promise<void> {
     this.#cancelAll("this coordinator is stopping");
     await this.#link.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /**

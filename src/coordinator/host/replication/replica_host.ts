@@ -64,11 +64,12 @@ export interface ReplicaHostOptions {
 }
 
 export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
+  /** The caller replaces a durability that was predicted because the stream didn't exist yet. */
+  acknowledgement: Acknowledgement;
   readonly #options: ReplicaHostOptions;
   readonly #clock: MachineClock;
   readonly #fatalError = Promise.withResolvers<never>();
   readonly #closeController = new AbortController();
-  #acknowledgement: Acknowledgement;
   #server!: TcpServer;
   #advertisedAddress!: Address;
   #replica: Replica | null = null;
@@ -111,7 +112,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
 
   private constructor(options: ReplicaHostOptions, bootId: string) {
     this.#options = options;
-    this.#acknowledgement = options.acknowledgement;
+    this.acknowledgement = options.acknowledgement;
     this.#clock = new MachineClock(bootId);
     this.#fatalError.promise.catch(() => {}); // The caller may never await this promise.
   }
@@ -134,18 +135,6 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
 
   get address(): Address {
     return this.#server.address;
-  }
-
-  get acknowledgement(): Acknowledgement {
-    return this.#acknowledgement;
-  }
-
-  /**
-   * Replaces the durability that was predicted because the stream didn't exist when the host
-   * started listening.
-   */
-  set acknowledgement(acknowledgement: Acknowledgement) {
-    this.#acknowledgement = acknowledgement;
   }
 
   get failed(): Promise<never> {
@@ -202,7 +191,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
         `The leading coordinator waits for its store: ${
           this.#storeFailure ?? "the servers don't answer"
         }`,
-      storeStatusFields: () => ({ acknowledgement: this.#acknowledgement, leader, location }),
+      storeStatusFields: () => ({ acknowledgement: this.acknowledgement, leader, location }),
     });
   }
 
@@ -337,12 +326,12 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
         await jetStream.quota.refresh();
         // A server that has just exited is still reported as reachable for a few seconds.
         uncertainPolls = isDurabilityUncertain(acknowledgement) ? uncertainPolls + 1 : 0;
-        const hasChanged = acknowledgement.means !== this.#acknowledgement.means ||
-          acknowledgement.servers?.length !== this.#acknowledgement.servers?.length;
+        const hasChanged = acknowledgement.means !== this.acknowledgement.means ||
+          acknowledgement.servers?.length !== this.acknowledgement.servers?.length;
         if (
           signal.aborted || hasChanged && uncertainPolls > 0 && uncertainPolls < MAX_UNCERTAIN_POLLS
         ) continue;
-        this.#acknowledgement = acknowledgement;
+        this.acknowledgement = acknowledgement;
         if (hasChanged) onEvent({ type: "acknowledgement", acknowledgement });
       } catch {
         // Unsafe settings are reported through `onProblem`, and unreachable servers by the calls

@@ -84,7 +84,9 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
         assertInTime(call, outcome);
       }
     };
-    while (!await jetStream.create().then(() => true, (error) => assertInTime("create", error)));
+    while (
+      !await jetStream.admin.create().then(() => true, (error) => assertInTime("create", error))
+    );
     const entry = (index: number, term = "a") =>
       emptyEntry({ ...INITIAL_POSITION, index: index - 1 }, term, 5);
     const append = (index: number, term?: string) =>
