@@ -123,7 +123,7 @@ async function copyBetween(
       const upTo = Math.max(target.lostUpTo(state), source.lostUpTo ?? 0);
       // A migration is a restore too if it copies a backup, or replaces a later state of the store.
       isRestore = command === "restore" || source.lostUpTo !== null || upTo > state.lastSeq;
-      return isRestore ? withRestore(state, upTo) : state;
+      return isRestore ? withRestore(state, { after: state.lastSeq, upTo }) : state;
     }, {
       signal,
       onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),

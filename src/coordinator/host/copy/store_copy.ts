@@ -27,6 +27,7 @@ import {
   type HistoryLog,
   MAX_DELETIONS,
   recordRestore,
+  type Restore,
   type StoreHistory,
 } from "../../../persistent/protocol/store_history.ts";
 
@@ -222,18 +223,20 @@ export function lostUpTo(copy: StoreHead, replaced: StoreHead | null): number {
   return relation.type === "unrelated" ? copy.lastSeq : Math.max(copy.lastSeq, replaced.lastSeq);
 }
 
-/**
- * Returns a copy of the state that has a new store name, and whose history records a restore in
- * which the messages up to `upTo` were lost.
- */
-export function withRestore(state: StoreState, upTo: number): StoreState {
-  let result = state;
-  const log: HistoryLog = {
-    store: state.store,
-    history: state.history,
-    saveHistory: (store, history) => void (result = { ...state, store, history }),
-  };
+/** Returns a copy of the state that has a new store name, and whose history records a restore. */
+export function withRestore(state: StoreState, loss: Omit<Restore, "store" | "at">): StoreState {
+  const log = createHistoryLog(state.store, state.history);
   const at = Math.max(Date.now(), state.lastAt); // The group clock must never run backwards.
-  recordRestore(log, crypto.randomUUID(), { after: state.lastSeq, upTo }, at);
-  return result;
+  recordRestore(log, crypto.randomUUID(), loss, at);
+  return { ...state, store: log.store, history: log.history };
+}
+
+/** Returns a log that keeps only a name and a history, in memory. */
+export function createHistoryLog(store: string, history: StoreHistory): HistoryLog {
+  const log: HistoryLog = {
+    store,
+    history,
+    saveHistory: (store, history) => void Object.assign(log, { store, history }),
+  };
+  return log;
 }

@@ -3,14 +3,12 @@
 import type { MemberId } from "../../../persistent/protocol/messages.ts";
 import {
   type Deletion,
-  type HistoryLog,
   type Loss,
   MAX_DELETIONS,
   recordDeletion,
-  recordRestore,
   type StoreHistory,
 } from "../../../persistent/protocol/store_history.ts";
-import type { StoreState } from "../copy/store_copy.ts";
+import { createHistoryLog, type StoreState, withRestore } from "../copy/store_copy.ts";
 
 /**
  * Data that a store has lost and that its history doesn't record yet. The field names are part of
@@ -82,25 +80,18 @@ export function affectedMembers(loss: LostData, state: StoreState | null): Membe
  */
 export function toRepairedState(state: StoreState, lost: readonly LostData[]): StoreState {
   const { lastSeq, prunedUpTo } = state;
-  const log = createHistoryLog(state.store, withDeletions(state.history, lost));
-  const endLoss = lost.find((loss) => loss.what === "end");
-  const hasLostMembers = lost.some(({ what }) => what === "members");
-  if (endLoss !== undefined || hasLostMembers) {
-    const membersAfter = hasLostMembers ? prunedUpTo : undefined;
-    const restore = {
-      after: endLoss?.after ?? lastSeq,
-      upTo: endLoss?.upTo ?? lastSeq,
-      membersAfter,
-    };
-    recordRestore(log, crypto.randomUUID(), restore, Math.max(Date.now(), state.lastAt));
-  }
   // Sequence numbers above `lastSeq` will be reused for new messages.
   const members = state.members.map(({ queued, ...record }) => ({
     ...record,
     cursor: Math.min(record.cursor, lastSeq),
     ...(queued !== undefined && queued.seq <= lastSeq ? { queued } : {}),
   }));
-  return { ...state, store: log.store, history: log.history, members };
+  const repaired = { ...state, history: withDeletions(state.history, lost), members };
+  const endLoss = lost.find((loss) => loss.what === "end");
+  const membersAfter = lost.some(({ what }) => what === "members") ? prunedUpTo : undefined;
+  if (endLoss === undefined && membersAfter === undefined) return repaired;
+  const { after = lastSeq, upTo = lastSeq } = endLoss ?? {};
+  return withRestore(repaired, { after, upTo, membersAfter });
 }
 
 /** Returns the history with the lost messages recorded as deletions. */
@@ -109,15 +100,6 @@ export function withDeletions(history: StoreHistory, lost: readonly LostData[]):
   const gaps = [...history.deletions, ...lost.filter((loss) => loss.what === "messages")];
   for (const gap of mergeClosestRanges(gaps)) recordDeletion(log, gap);
   return log.history;
-}
-
-function createHistoryLog(store: string, history: StoreHistory): HistoryLog {
-  const log: HistoryLog = {
-    store,
-    history,
-    saveHistory: (store, history) => void Object.assign(log, { store, history }),
-  };
-  return log;
 }
 
 /**

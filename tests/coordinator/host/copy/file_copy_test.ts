@@ -172,6 +172,9 @@ Deno.test("a restore loses what a later state of the same store had, and nothing
   assert.equal(lostUpTo(state, null), 10);
   assert.equal(lostUpTo(state, { ...state, lastSeq: 25 }), 25);
   assert.equal(lostUpTo(state, { ...state, lastSeq: 4 }), 10);
-  assert.equal(lostUpTo(state, { ...withRestore(state, 10), lastSeq: 25 }), 25);
+  assert.equal(
+    lostUpTo(state, { ...withRestore(state, { after: state.lastSeq, upTo: 10 }), lastSeq: 25 }),
+    25,
+  );
   assert.equal(lostUpTo(state, { store: "other", history: EMPTY_HISTORY, lastSeq: 25 }), 10);
 });
