@@ -104,7 +104,7 @@ export class CoordinatorHost implements RunningCoordinator {
     const loss = log.isInMemory ? null : recordIfRestored(log, clock.now());
     // Defer these events, so that the caller can first report that the coordinator is listening.
     const emitLater = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
-    for (const reason of log.file.warnings) emitLater({ type: "warning", reason });
+    for (const reason of log.file.opening.warnings) emitLater({ type: "warning", reason });
     if (loss !== null) emitLater({ type: "restored", id: null, loss });
     this.#markerWriter = log.isInMemory ? null : new MarkerWriter(
       log.file.realPath,

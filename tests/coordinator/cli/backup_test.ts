@@ -25,6 +25,7 @@ import {
   sourceOf,
   UNWATCHED,
 } from "../host/copy/stores.ts";
+import { answersOf } from "../host/repair/damaged_stores.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const NEEDS_NATS = { ignore: NATS_SERVER === null };
@@ -169,7 +170,7 @@ function loadedFrom(path: string) {
   for (let page; (page = log.read(messages.at(-1)?.seq ?? 0, 999, 1e6)).length > 0;) {
     messages.push(...page);
   }
-  return { messages, answers: [...log.answers()], members: [...log.members()] };
+  return { messages, answers: answersOf(path), members: [...log.members()] };
 }
 
 for (

@@ -18,6 +18,7 @@ import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { fileSource } from "../host/copy/stores.ts";
+import { answersOf } from "../host/repair/damaged_stores.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 function withServer(name: string, test: (cluster: NatsCluster, folder: string) => Promise<void>) {
@@ -66,7 +67,7 @@ function contentsOf(path: string) {
     lastAt,
     messages,
     members: [...log.members()],
-    answers: [...log.answers()],
+    answers: answersOf(path),
   };
 }
 

@@ -3,7 +3,6 @@
  * backup, another file, or nothing.
  */
 
-import { describeFileError } from "../../../os/files.ts";
 import { isTransient } from "../../../os/transient_error.ts";
 import { lossSince } from "../../../persistent/protocol/progress_marker.ts";
 import { hasBackupChecksum } from "../sqlite/sqlite_backup.ts";
@@ -11,6 +10,7 @@ import {
   requireWritable,
   StoreError,
   StoreInUseError,
+  toFileError,
   transientError,
 } from "../sqlite/sqlite_errors.ts";
 import { fileIdentity, isOpenInProcess, lockWal } from "../sqlite/sqlite_inspect.ts";
@@ -104,7 +104,7 @@ function fileSize(path: string): number {
     info = Deno.statSync(path);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return 0;
-    throw new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
+    throw toFileError(error, path);
   }
   if (!info.isFile) throw new StoreError(`${path}: not a file`);
   return info.size;

@@ -17,7 +17,7 @@ import {
   prepareMessageQuery,
   prepareReplyQuery,
 } from "./sqlite_queries.ts";
-import { hasTable, readPragma } from "./sqlite_schema.ts";
+import { databaseBytes, hasTable, passesQuickCheck } from "./sqlite_schema.ts";
 
 const ROWS_PER_STEP = 256;
 
@@ -53,11 +53,10 @@ export function dropBackupChecksum(db: DatabaseSync): void {
  * @throws {Error} if the backup has changed.
  */
 export function* verifyBackupChecksum(db: DatabaseSync, path: string): Steps {
-  const isTruncated =
-    Deno.statSync(path).size < readPragma(db, "page_count") * readPragma(db, "page_size");
+  const isTruncated = Deno.statSync(path).size < databaseBytes(db);
   const storedChecksum = db.prepare("SELECT checksum FROM backup").get()?.checksum;
   // A corrupt key in a b-tree would make a search skip rows that a scan finds.
-  const isIntact = !isTruncated && db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
+  const isIntact = !isTruncated && passesQuickCheck(db);
   if (isIntact && storedChecksum === (yield* computeBackupChecksum(db))) return;
   throw new StoreError(`${path}: the backup is damaged: it doesn't match its checksum`);
 }

@@ -36,14 +36,8 @@ export class StoreFile {
    * lock.
    */
   readonly db: DatabaseSync;
-  /** Whether the store was just created. */
-  readonly isNew: boolean;
-  /**
-   * Whether the file is known to be a copy that may be missing the latest changes of its original.
-   */
-  readonly isOlderCopy: boolean;
-  /** Warnings for the operator about the files that were found. */
-  readonly warnings: readonly string[];
+  /** What opening the file has found. */
+  readonly opening: Pick<WriterConnection, "isNew" | "isOlderCopy" | "warnings">;
   readonly space: DiskSpace;
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
@@ -77,9 +71,7 @@ export class StoreFile {
     this.path = connection.path;
     this.realPath = connection.realPath;
     this.db = connection.db;
-    this.isNew = connection.isNew;
-    this.isOlderCopy = connection.isOlderCopy;
-    this.warnings = connection.warnings;
+    this.opening = connection;
     this.#connection = connection;
     this.#transactions = connection.transactions;
     this.space = new DiskSpace(this.path, new DiskReserve(this.realPath), {

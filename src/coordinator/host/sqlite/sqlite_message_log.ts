@@ -154,9 +154,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       repliesKept,
       crypto.getRandomValues(new Uint32Array(1))[0]!,
     );
-    if (fresh || file.isNew) resetStore(db);
+    if (fresh || file.opening.isNew) resetStore(db);
     this.#metadata = readMetadata(db);
-    if (file.isOlderCopy && !fresh) {
+    if (file.opening.isOlderCopy && !fresh) {
       this.#metadata = { ...this.#metadata, isBackup: true };
       writeMetadata(db, this.#metadata);
     }
@@ -395,17 +395,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   findCachedReply(request: string): number | undefined {
     return this.#replyLookup.find(request);
-  }
-
-  /** Yields the answers in the file, oldest first. */
-  *answers(): Generator<CachedReply> {
-    try {
-      for (const row of iterateRows<PageRow>(this.#statements.answers, 0)) {
-        yield* decodeReplyPage(row);
-      }
-    } catch (error) {
-      throw toStoreError(error, this.file.path);
-    }
   }
 
   /**

@@ -4,14 +4,13 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
-import { describeFileError } from "../../../os/files.ts";
 import { directoryPrefix } from "../../../persistent/host/file_paths.ts";
 import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/page_cache.ts";
 import { encodeCachedReplies, encodeMessages } from "../../../persistent/wire/stored_data.ts";
 import { PAGE_BYTES } from "../../../os/sqlite_wal.ts";
-import { damagedError, formatRepairCommand, StoreError } from "./sqlite_errors.ts";
+import { damagedError, formatRepairCommand, StoreError, toFileError } from "./sqlite_errors.ts";
 
 /** The path of an in-memory store. */
 export const IN_MEMORY = ":memory:";
@@ -113,12 +112,11 @@ export function isStoreFile(path: string): boolean {
     using file = Deno.openSync(path);
     length = file.readSync(header) ?? 0;
   } catch (error) {
-    if (error instanceof StoreError) throw error;
     if (error instanceof Deno.errors.NotFound) {
       requireParentFolder(path);
       return false;
     }
-    throw new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
+    throw toFileError(error, path);
   }
   const view = new DataView(header.buffer);
   if (
@@ -169,7 +167,7 @@ function requireParentFolder(path: string): void {
   try {
     Deno.statSync(folder);
   } catch (error) {
-    throw new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
+    throw toFileError(error, path);
   }
 }
 
@@ -255,14 +253,16 @@ export function requireRepaired(db: DatabaseSync, path: string): void {
   throw new StoreError(`${path}: ${RECOVERED_PROBLEM}; run ${formatRepairCommand(path)} first`);
 }
 
+/** The size of the database, including the pages that are only in the write-ahead log. */
+export function databaseBytes(db: DatabaseSync): number {
+  return readPragma(db, "page_count") * readPragma(db, "page_size");
+}
+
+export function passesQuickCheck(db: DatabaseSync): boolean {
+  return db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
+}
+
 /** @throws {StoreError} if SQLite finds damage in a small file. */
 export function quickCheck(db: DatabaseSync, path: string): void {
-  const { bytes } = db.prepare(
-    "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size",
-  ).get() as { bytes: number };
-  if (bytes > MAX_QUICK_CHECK_BYTES) return;
-  const { quick_check: checkResult } = db.prepare("PRAGMA quick_check(1)").get() as {
-    quick_check: string;
-  };
-  if (checkResult !== "ok") throw damagedError(path);
+  if (databaseBytes(db) <= MAX_QUICK_CHECK_BYTES && !passesQuickCheck(db)) throw damagedError(path);
 }

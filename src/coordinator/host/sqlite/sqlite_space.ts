@@ -7,7 +7,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { vacuumPages } from "../../../os/sqlite_vacuum.ts";
 import { type DiskReserve, fileSizeLimit, RESERVE_BYTES } from "./sqlite_reserve.ts";
-import { readPragma } from "./sqlite_schema.ts";
+import { databaseBytes, readPragma } from "./sqlite_schema.ts";
 
 /** Space for messages is reserved in steps between these sizes. */
 const MIN_STEP_BYTES = 64 * 1024;
@@ -110,9 +110,7 @@ export class DiskSpace {
 
   /** Whether a full disk, a quota or the file size limit may keep the main file from growing. */
   isExhausted(): boolean {
-    const { db } = this.#file;
-    const neededBytes = readPragma(db, "page_count") * readPragma(db, "page_size");
-    return neededBytes > fileSizeLimit(0) || !this.#reserve.canGrow();
+    return databaseBytes(this.#file.db) > fileSizeLimit(0) || !this.#reserve.canGrow();
   }
 
   /** Grows the reserve again if it was released. */

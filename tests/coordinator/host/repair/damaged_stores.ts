@@ -3,6 +3,7 @@
 import { hash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import type { Random } from "../../../../src/base/random.ts";
+import { SqliteReader } from "../../../../src/coordinator/host/sqlite/sqlite_reader.ts";
 import { PAGE_BYTES } from "../../../../src/os/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import type { CachedReply, MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
@@ -30,8 +31,13 @@ export function contentsOf(path: string): Contents {
     page = log.read(page.at(-1)!.seq, 999, 1e6);
   }
   const { store, history, lastSeq } = log;
-  const answers = [...log.answers()].map(({ request, seq }) => ({ request, seq }));
+  const answers = answersOf(path);
   return { store, history, lastSeq, members: [...log.members()], messages, answers };
+}
+
+export function answersOf(path: string): CachedReply[] {
+  using reader = SqliteReader.open(path);
+  return Array.from(reader.answers(), ({ request, seq }) => ({ request, seq }));
 }
 
 /** A member that is away. */

@@ -388,7 +388,10 @@ withPaths(
     copyReleasedStore(1, path);
     sql(path, "DELETE FROM members; DELETE FROM messages; DELETE FROM answers");
     using log = open(path);
-    assert.match(log.file.warnings.join(), /has no members or messages.* \S+-wal is missing/);
+    assert.match(
+      log.file.opening.warnings.join(),
+      /has no members or messages.* \S+-wal is missing/,
+    );
   },
 );
 
@@ -422,7 +425,10 @@ for (const [what, makeCopy] of Object.entries(COMPLETE_COPIES)) {
     }
     using log = open(copy);
     assert.deepEqual([log.lastSeq, log.isBackup], [2, true]);
-    assert.match(log.file.warnings.join(), /was replaced.* kept as \S+copy\.db-wal\.foreign\.2$/);
+    assert.match(
+      log.file.opening.warnings.join(),
+      /was replaced.* kept as \S+copy\.db-wal\.foreign\.2$/,
+    );
     assert.equal(readFileSync(`${copy}-wal.foreign`, "utf8"), "an earlier one");
     assert.deepEqual(readFileSync(`${copy}-wal.foreign.2`), wal);
   });
