@@ -1,12 +1,8 @@
 /** Writes that survive a crash or a power failure. */
 
 import { basename, dirname, join } from "node:path";
-import {
-  type FilePermissions,
-  inheritPermissions,
-  OWNER_ONLY,
-  readPermissions,
-} from "./file_modes.ts";
+import { removeQuietly, statOrNull } from "./best_effort.ts";
+import { type FilePermissions, inheritPermissions, OWNER_ONLY } from "./file_modes.ts";
 import { syncFile, syncFileSync } from "./file_sync.ts";
 import { blockThread } from "./pause.ts";
 
@@ -51,16 +47,16 @@ export function replaceDurably(
   const folder = dirname(path);
   const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
   const tempPath = join(folder, `.${basename(path)}${uniqueSuffix}.new`);
-  const original = mode === undefined ? readPermissions(path) : null;
+  const original = mode === undefined ? statOrNull(path) : null;
   // A user who opens the file before it has inherited the original's mode could keep reading it.
   const tempMode = mode ?? (newFileMode & (original?.mode ?? newFileMode));
   // A crash may have left the file behind, with another mode or owner.
-  if (isOnlyWriter) removeTempFile(tempPath);
+  if (isOnlyWriter) removeQuietly(tempPath);
   try {
     writeDurably(tempPath, contents, tempMode, original);
     rename(tempPath, path);
   } catch (error) {
-    removeTempFile(tempPath);
+    removeQuietly(tempPath);
     throw error;
   }
   syncFolderSync(folder);
@@ -74,7 +70,7 @@ export function createDurably(path: string, contents: string, mode: number): boo
   // Unlike a rename, a link fails if its name is taken.
   const rename = (tempPath: string): void => {
     Deno.linkSync(tempPath, path);
-    removeTempFile(tempPath);
+    removeQuietly(tempPath);
   };
   try {
     replaceDurably(path, contents, { rename, mode });
@@ -153,12 +149,4 @@ export function writeDurably(
   const bytes = new TextEncoder().encode(contents);
   for (let written = 0; written < bytes.length;) written += file.writeSync(bytes.subarray(written));
   syncFileSync(file, path, "all");
-}
-
-function removeTempFile(path: string): void {
-  try {
-    Deno.removeSync(path);
-  } catch {
-    // The file was never created, and the caller reports why.
-  }
 }

@@ -7,6 +7,7 @@
  */
 
 import { join } from "node:path";
+import { removeQuietly } from "./best_effort.ts";
 import { renameFile } from "./durable_file.ts";
 import { isFileAtPath, resolvePath } from "./files.ts";
 
@@ -109,15 +110,7 @@ function tryHoldLockFile(path: string): Disposable | null {
     // The previous holder may have removed the file since it was opened.
     if (!isFileAtPath(info, path)) continue;
     // A file with contents is the user's.
-    if (info.size === 0) resources.defer(() => removeLockFile(path));
+    if (info.size === 0) resources.defer(() => removeQuietly(path));
     return resources.move();
-  }
-}
-
-function removeLockFile(path: string): void {
-  try {
-    Deno.removeSync(path);
-  } catch {
-    // An unlocked lock file keeps nobody out.
   }
 }

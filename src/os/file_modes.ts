@@ -3,6 +3,8 @@
  * because child processes would inherit a changed umask. Windows ignores modes.
  */
 
+import { statOrNull } from "./best_effort.ts";
+
 /** For files that hold a group's messages or state. */
 export const OWNER_ONLY = 0o600;
 export const OWNER_ONLY_FOLDER = 0o700;
@@ -20,19 +22,10 @@ export type FilePermissions = Pick<Deno.FileInfo, "uid" | "gid" | "mode">;
 export function createDatabaseFile(path: string): void {
   try {
     // Closing an existing file would release this process's locks on it.
-    if (readPermissions(path) !== null) return;
+    if (statOrNull(path) !== null) return;
     Deno.openSync(path, { write: true, create: true, mode: OWNER_ONLY }).close();
   } catch {
     // SQLite fails too, and the caller reports why.
-  }
-}
-
-/** Returns null if the file is missing, or has a problem that writing it will report. */
-export function readPermissions(path: string): FilePermissions | null {
-  try {
-    return Deno.statSync(path);
-  } catch {
-    return null;
   }
 }
 

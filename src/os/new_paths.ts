@@ -1,6 +1,7 @@
 /** Creates files and folders in a way that can be rolled back. */
 
 import { dirname, normalize } from "node:path";
+import { statOrNull } from "./best_effort.ts";
 import { syncFolderSync } from "./durable_file.ts";
 import { tryLockPath } from "./file_lock.ts";
 import { OWNER_ONLY_FOLDER } from "./file_modes.ts";
@@ -65,12 +66,7 @@ export async function checkWritable(folder: string): Promise<void> {
 }
 
 function isMissing(path: string): boolean {
-  try {
-    Deno.statSync(path);
-    return false;
-  } catch {
-    return true;
-  }
+  return statOrNull(path) === null;
 }
 
 function removeEmptyFolder(folder: string): void {

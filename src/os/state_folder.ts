@@ -1,6 +1,7 @@
 /** Where mpcomm keeps its state and the user's secret by default. */
 
 import { isAbsolute, join } from "node:path";
+import { statOrNull } from "./best_effort.ts";
 
 /** What to do if the default folder can't be used. */
 export const STATE_FOLDER_REMEDY = "Fix that, or set XDG_STATE_HOME to a writable folder";
@@ -22,16 +23,7 @@ function userFolder(base: string | undefined, defaultInHome: string): string | n
   const home = Deno.env.get("HOME") || Deno.env.get("USERPROFILE");
   if (!home) return null;
   // After `sudo -E`, root would create folders in the user's home that the user can't write to.
-  const isOtherUsersHome = Deno.uid() === 0 && ownerUid(home) !== 0;
+  const isOtherUsersHome = Deno.uid() === 0 && (statOrNull(home)?.uid ?? 0) !== 0;
   const ownHome = isOtherUsersHome ? process.getBuiltinModule("node:os").userInfo().homedir : home;
   return join(ownHome, defaultInHome, "mpcomm");
-}
-
-/** Returns 0 if the folder doesn't exist. */
-function ownerUid(path: string): number {
-  try {
-    return Deno.statSync(path).uid ?? 0;
-  } catch {
-    return 0;
-  }
 }

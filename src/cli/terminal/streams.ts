@@ -1,5 +1,6 @@
 /** The standard streams of a process. */
 
+import { statOrNull } from "../../os/best_effort.ts";
 import { tryWrite } from "../../os/nonblocking_write.ts";
 import type { ByteSource } from "./line_reader.ts";
 import type { ByteSink } from "./write_fully.ts";
@@ -47,11 +48,7 @@ export const STANDARD_STREAMS: Streams = {
 };
 
 function statDescriptor(descriptor: number): Deno.FileInfo | null {
-  try {
-    return Deno.statSync(`/dev/fd/${descriptor}`);
-  } catch {
-    return null; // Windows has no /dev/fd.
-  }
+  return statOrNull(`/dev/fd/${descriptor}`); // Windows has no /dev/fd.
 }
 
 function standardSink(stream: typeof Deno.stdout, descriptor: number): ByteSink & MaybeTerminal {

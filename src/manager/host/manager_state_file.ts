@@ -8,6 +8,7 @@ import { dirname, join } from "node:path";
 import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
 import { array, type Check, nullable, oneOf, record, text } from "../../codec/validation.ts";
 import { externalHosts } from "../../net/own_addresses.ts";
+import { statOrNull } from "../../os/best_effort.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
@@ -186,12 +187,8 @@ function networkNamespace(): string {
  * @throws {StateFileError} if the path is something other than a regular file.
  */
 function isFile(path: string): boolean {
-  let info: Deno.FileInfo;
-  try {
-    info = Deno.statSync(path);
-  } catch {
-    return false;
-  }
+  const info = statOrNull(path);
+  if (info === null) return false;
   if (!info.isFile) throw new StateFileError(`${path}: not a regular file`);
   return true;
 }

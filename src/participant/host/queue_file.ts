@@ -6,8 +6,9 @@
  * removed or changed the file, the file is rewritten from memory.
  */
 
+import { statOrNull } from "../../os/best_effort.ts";
 import { FileLock } from "../../os/file_lock.ts";
-import { inheritPermissions, OWNER_ONLY, readPermissions } from "../../os/file_modes.ts";
+import { inheritPermissions, OWNER_ONLY } from "../../os/file_modes.ts";
 import { syncFile } from "../../os/file_sync.ts";
 import { describeFileError, isFileAtPath } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
@@ -176,7 +177,7 @@ export class QueueFile {
   /** Atomically replaces the file with one that holds these messages. */
   async #rewrite(messages: readonly QueuedMessage[]): Promise<void> {
     const lines = [formatQueueHeader(this.#id), ...messages.map(formatQueueLine)];
-    const original = readPermissions(this.path);
+    const original = statOrNull(this.path);
     const file = await Deno.open(this.#tempPath, {
       write: true,
       create: true,

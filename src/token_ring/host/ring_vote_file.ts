@@ -7,6 +7,7 @@
  */
 
 import { basename, dirname, join } from "node:path";
+import { removeQuietly, statOrNull } from "../../os/best_effort.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
@@ -186,11 +187,7 @@ function votePathForRoot(userPath: string): string {
 
 /** Returns the owner's UID, or null if the file doesn't exist. */
 function fileOwner(path: string): number | null {
-  try {
-    return Deno.statSync(path).uid;
-  } catch {
-    return null;
-  }
+  return statOrNull(path)?.uid ?? null;
 }
 
 async function readVoteFile(
@@ -247,15 +244,6 @@ async function readFolder(
     }
   }
   return files;
-}
-
-/** Removes a file whose vote has been copied. A failure is harmless. */
-function removeQuietly(path: string): void {
-  try {
-    Deno.removeSync(path);
-  } catch {
-    // The file may belong to another user.
-  }
 }
 
 /** Runs `write`, and creates the file's folder if necessary. */

@@ -10,8 +10,9 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
+import { statOrNull } from "../../../os/best_effort.ts";
 import { renameFile } from "../../../os/durable_file.ts";
-import { inheritPermissions, OWNER_ONLY, readPermissions } from "../../../os/file_modes.ts";
+import { inheritPermissions, OWNER_ONLY } from "../../../os/file_modes.ts";
 import { syncFile } from "../../../os/file_sync.ts";
 import { PartialFile } from "../../../os/partial_file.ts";
 import { syncParentFolder } from "../../../persistent/host/file_paths.ts";
@@ -100,7 +101,7 @@ class TempStoreFile implements StoreSink, Disposable {
     this.#path = path;
     this.#isBackup = isBackup;
     try {
-      const original = isBackup ? null : readPermissions(path);
+      const original = isBackup ? null : statOrNull(path);
       this.#partial = resources.use(new PartialFile(path));
       if (original !== null) {
         // SQLite must be able to write the new file, even if the original is read-only.

@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
+import { statOrNull } from "../../../os/best_effort.ts";
 import { StoreError } from "./sqlite_errors.ts";
 import { fileIdentity } from "./sqlite_inspect.ts";
 import { hasFrame, readMainStamp, WAL_LAYOUT } from "./sqlite_stamp.ts";
@@ -151,13 +152,5 @@ export class FileGuard {
     const reason = `${this.#path}-${suffix} was deleted or replaced while the coordinator was ` +
       "running. Start it again";
     return new StoreLostError(this.#path, reason, true);
-  }
-}
-
-function statOrNull(path: string): Deno.FileInfo | null {
-  try {
-    return Deno.statSync(path);
-  } catch {
-    return null;
   }
 }

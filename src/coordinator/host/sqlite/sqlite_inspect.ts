@@ -4,6 +4,7 @@
  */
 
 import { realpathSync, statSync } from "node:fs";
+import { statOrNull } from "../../../os/best_effort.ts";
 import { FileLock } from "../../../os/file_lock.ts";
 import { resolvePath } from "../../../os/files.ts";
 import { OwnedError, Ownership, revalidate } from "../../../os/ownership.ts";
@@ -35,12 +36,8 @@ const openConnectionCounts = new Map<string, number>();
 
 /** Returns the device and inode of the file at `path`, or null if there is none. */
 export function fileIdentity(path: string): string | null {
-  try {
-    const { dev, ino } = Deno.statSync(path);
-    return `${dev} ${ino}`;
-  } catch {
-    return null;
-  }
+  const info = statOrNull(path);
+  return info && `${info.dev} ${info.ino}`;
 }
 
 /** Records that SQLite has a file open, until the result is disposed of. */
