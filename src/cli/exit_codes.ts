@@ -46,3 +46,12 @@ export function inputError(cause: unknown, prefix?: string, message?: string): E
   const text = prefix === undefined ? reason : `${prefix}: ${reason}`;
   return isTransient(cause) ? new Error(text, { cause }) : new UsageError(text, { cause });
 }
+
+/** Calls `read`, and wraps any error with {@linkcode inputError}. */
+export function withInputError<T>(prefix: string | undefined, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw inputError(error, prefix);
+  }
+}

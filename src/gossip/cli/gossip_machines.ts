@@ -4,7 +4,7 @@
  */
 
 import type { Warn } from "../../cli/config_files/config_file.ts";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { inputError, UsageError, withInputError } from "../../cli/exit_codes.ts";
 import { chooseLocalNode, findMachine } from "../../cli/local_node.ts";
 import { type GroupMember, loadMembers } from "../../cli/members_file.ts";
 import { givenName } from "../../cli/node_options.ts";
@@ -86,7 +86,7 @@ export async function chooseSelfAndPeers(
   if (self === null) return null;
   const file = { machines, self: self.name };
   if (peers !== undefined) {
-    withOptionName("--add", () => peers.forEach((peer) => assertCanAdd(peer, file, [])));
+    withInputError("--add", () => peers.forEach((peer) => assertCanAdd(peer, file, [])));
     return { self, peers, usesNeighbors };
   }
   if (!terminal.interactive || machines.length === 1) return { self, peers: [], usesNeighbors };
@@ -122,14 +122,4 @@ function parsePeersAnswer(answer: string, file: GossipMachines): number | string
   const names = isAll ? otherNames : answer.split(/[\s,]+/).filter((name) => name !== "");
   names.forEach((name, i) => assertCanAdd(name, file, names.slice(0, i)));
   return names;
-}
-
-/** Prefixes a usage error with the option's name. */
-function withOptionName<T>(option: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    throw inputError(error, option);
-  }
 }

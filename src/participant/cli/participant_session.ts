@@ -3,7 +3,7 @@
  * time, and prints one response for each.
  */
 
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { UsageError, withInputError } from "../../cli/exit_codes.ts";
 import { commandName, SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { formatSeconds, parseWholeNumber } from "../../cli/values/numbers.ts";
 import { MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
@@ -333,11 +333,7 @@ function parsePort(text: string): number | undefined {
   const [digits, ...extraArguments] = text.split(/\s+/).filter((word) => word !== "");
   if (digits === undefined) return undefined;
   if (extraArguments.length > 0) throw new UsageError("expected at most one argument, a port");
-  try {
-    return parseWholeNumber(digits, { min: 0, max: MAX_PORT });
-  } catch (error) {
-    throw inputError(error);
-  }
+  return withInputError(undefined, () => parseWholeNumber(digits, { min: 0, max: MAX_PORT }));
 }
 
 /**

@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { inputError, UsageError, withInputError } from "../../cli/exit_codes.ts";
 import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import { findSecretFile, NO_SECRET } from "../../cli/secret_option.ts";
@@ -55,11 +55,8 @@ export function resolveNext(
   if (next === undefined) return null;
   if (next === machines[self]!.name) throw new UsageError(`--next: ${next} is the node itself`);
   if (machines.length === 1) throw new UsageError("--next: the machines file lists no other node");
-  try {
-    return machines.indexOf(findMachine(next, machines.toSpliced(self, 1)));
-  } catch (error) {
-    throw inputError(error, "--next");
-  }
+  const otherMachines = machines.toSpliced(self, 1);
+  return machines.indexOf(withInputError("--next", () => findMachine(next, otherMachines)));
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Interprets the arguments of `mpcomm tokenring`: `[NAME] [ACTION] [COMMAND...]`. */
 
 import { findSimilar } from "@optique/core/suggestion";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { UsageError, withInputError } from "../../cli/exit_codes.ts";
 import { givenName } from "../../cli/node_options.ts";
 import { parseKeyword, parseName } from "../../cli/values/keywords.ts";
 import { RING_COMMANDS } from "../wire/ring_control_messages.ts";
@@ -42,7 +42,7 @@ export function interpretArguments(
     return { name, action: parseAction(firstWord), command };
   }
   return {
-    name: givenName({ nameArgument: parseNameArgument(firstWord), name }),
+    name: givenName({ nameArgument: withInputError("NAME", () => parseName(firstWord)), name }),
     action: secondWord === undefined ? undefined : parseAction(secondWord),
     command: otherWords,
   };
@@ -53,19 +53,7 @@ function isAction(word: string): boolean {
 }
 
 function parseAction(word: string): Action {
-  try {
-    return parseKeyword(word, { noun: "action", keywords: ACTIONS });
-  } catch (error) {
-    throw inputError(error, "ACTION");
-  }
-}
-
-function parseNameArgument(word: string): string {
-  try {
-    return parseName(word);
-  } catch (error) {
-    throw inputError(error, "NAME");
-  }
+  return withInputError("ACTION", () => parseKeyword(word, { noun: "action", keywords: ACTIONS }));
 }
 
 /**
