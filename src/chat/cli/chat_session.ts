@@ -4,6 +4,7 @@ import type { ChatGenerator } from "../../cli/random_lines.ts";
 import { pause } from "../../os/pause.ts";
 import type { ChatEvent, ChatHost } from "../host/chat_host.ts";
 import type { ChatGroup } from "../protocol/chat_group.ts";
+import { MAX_LINE_BYTES } from "../wire/chat_messages.ts";
 import { CHAT_COMMANDS, parseChatInput } from "./chat_input.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
@@ -13,9 +14,6 @@ export interface ChatMember
   readonly group: Pick<ChatGroup, "inFlightCount" | "unreachableNames">;
   act(action: (group: Pick<ChatGroup, "sendLine">) => void): void;
 }
-
-/** The maximum length of a line, in UTF-8 bytes. */
-const MAX_LINE_BYTES = 65_536;
 
 /** The delay before retrying a line while the send queue is full. */
 const RETRY_MS = 20;

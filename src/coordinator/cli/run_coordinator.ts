@@ -239,7 +239,7 @@ async function runCommands(
   // Reading from the terminal would suspend a background process.
   if (!(terminal.isStdinTerminal && await isInBackground())) {
     for (;;) {
-      const line = await nextLine(terminal, stop);
+      const line = await terminal.nextLine(stop).catch(() => null); // stdin may be unreadable.
       if (line === null) break;
       const command = line.trim().replace(/^\S+/, commandName);
       const [, id] = /^remove\s+(\S+)$/.exec(command) ?? [];
@@ -280,13 +280,4 @@ async function fetchStatus(
 function localAddress({ host, port }: Address): Address {
   if (!isUnspecified(host)) return { host, port };
   return { host: host.includes(":") ? "::1" : "127.0.0.1", port };
-}
-
-/** Reads a line from stdin. Returns null at the end of stdin, or if stdin can't be read. */
-async function nextLine(terminal: Terminal, stop: AbortSignal): Promise<string | null> {
-  try {
-    return await terminal.nextLine(stop);
-  } catch {
-    return null;
-  }
 }

@@ -21,7 +21,7 @@ const SINGLE_ATTEMPT_TIMEOUT_MS: Millis = 2000;
 export class ParticipantRequests {
   readonly #options: ParticipantHostOptions;
   readonly #onWarning: (reason: string) => void;
-  readonly #selector: CoordinatorSelector;
+  readonly selector: CoordinatorSelector;
   readonly #client: CoordinatorClient;
   readonly #router = new RequestRouter();
   #stream: RequestStream | null = null;
@@ -31,12 +31,8 @@ export class ParticipantRequests {
   constructor(options: ParticipantHostOptions, onWarning: (reason: string) => void) {
     this.#options = options;
     this.#onWarning = onWarning;
-    this.#selector = CoordinatorSelector.of(options.coordinator);
-    this.#client = new CoordinatorClient(this.#selector, options.authenticator);
-  }
-
-  get selector(): CoordinatorSelector {
-    return this.#selector;
+    this.selector = CoordinatorSelector.of(options.coordinator);
+    this.#client = new CoordinatorClient(this.selector, options.authenticator);
   }
 
   /** Aborted by the next `cancel`. */
@@ -55,7 +51,7 @@ export class ParticipantRequests {
     if (route === "own connection") return await this.#client.send(request, options);
     if (route === "reconnected stream") this.#stream?.reconnect();
     const { authenticator } = this.#options;
-    const stream = this.#stream ??= new RequestStream(this.#selector, {
+    const stream = this.#stream ??= new RequestStream(this.selector, {
       ...options,
       authenticator,
     });
@@ -102,7 +98,7 @@ export class ParticipantRequests {
   }
 
   #singleAttemptOptions(): RequestOptions {
-    const timeoutMs = SINGLE_ATTEMPT_TIMEOUT_MS * this.#selector.addresses.length;
+    const timeoutMs = SINGLE_ATTEMPT_TIMEOUT_MS * this.selector.addresses.length;
     return { timeoutMs, isSingleAttempt: true, signal: this.signal };
   }
 
