@@ -12,9 +12,23 @@
 import { programOutput } from "../../../os/subprocess.ts";
 
 /** Resets ssh options that would break our sessions if the user had changed them. */
-const DEFAULT_OPTIONS = ["StdinNull=no", "SessionType=default", "ForkAfterAuthentication=no"];
+const DEFAULT_OPTIONS = { StdinNull: "no", SessionType: "default", ForkAfterAuthentication: "no" };
 /** The first OpenSSH version that supports `DEFAULT_OPTIONS`; older versions reject them. */
 const MIN_VERSION = [8, 7] as const;
+
+/** Keeps ssh from asking questions, and from printing anything but errors. */
+export const BATCH_ARGS: readonly string[] = configArgs({ BatchMode: "yes", LogLevel: "ERROR" });
+
+/** Uses only the master connection. If that has ended, ssh must not open a new one. */
+export const SESSION_ARGS: readonly string[] = configArgs({
+  ControlMaster: "no",
+  ProxyCommand: "false",
+});
+
+/** Converts options of ssh_config(5) to arguments. */
+export function configArgs(options: Readonly<Record<string, string | number>>): string[] {
+  return Object.entries(options).flatMap(([name, value]) => ["-o", `${name}=${value}`]);
+}
 
 /**
  * Detects the installed version of ssh.
@@ -39,7 +53,7 @@ export function defaultOptions(versionOutput: string): readonly string[] {
   );
   const [minMajor, minMinor] = MIN_VERSION;
   const isSupported = major > minMajor || major === minMajor && minor >= minMinor;
-  return isSupported ? DEFAULT_OPTIONS.flatMap((option) => ["-o", option]) : [];
+  return isSupported ? configArgs(DEFAULT_OPTIONS) : [];
 }
 
 /**

@@ -13,7 +13,7 @@ import { pause } from "../../../os/pause.ts";
 import { startProgram } from "../../../os/subprocess.ts";
 import { extractErrorLine, readLines, readTail } from "../child_output.ts";
 import { closeInput, signalChild, waitOrKill } from "../launcher.ts";
-import { remoteCommand } from "./ssh_args.ts";
+import { BATCH_ARGS, configArgs, remoteCommand, SESSION_ARGS } from "./ssh_args.ts";
 import { explainSshError, SSH_ERROR_EXIT_CODE, withResolvedHost } from "./ssh_errors.ts";
 import { SshPorts } from "./ssh_ports.ts";
 
@@ -109,21 +109,15 @@ export class SshHost {
     this.#options = options;
     this.#controlSocket = `${options.folder}/${socketId}`;
     this.ports = new SshPorts(name, this.#controlSocket);
-    this.#master = this.#spawnSsh([
-      "-o",
-      "ControlMaster=yes",
-      "-o",
-      "ControlPersist=no",
-      "-o",
-      "ConnectTimeout=10",
-      "-o",
-      "ServerAliveInterval=5",
-      "-o",
-      "ServerAliveCountMax=3",
-      "-o",
-      "ClearAllForwardings=yes",
-      ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
-    ], MASTER_SCRIPT);
+    const masterArgs = configArgs({
+      ControlMaster: "yes",
+      ControlPersist: "no",
+      ConnectTimeout: 10,
+      ServerAliveInterval: 5,
+      ServerAliveCountMax: 3,
+      ...options.acceptNewHostKeys && { StrictHostKeyChecking: "accept-new" },
+    });
+    this.#master = this.#spawnSsh(masterArgs, MASTER_SCRIPT);
     this.#masterStderr = readTail(this.#master.stderr);
     void this.#masterStderr.then((text) =>
       this.#closeReason = explainSshError(text) ?? CONNECTION_LOST_ERROR
@@ -161,15 +155,7 @@ export class SshHost {
    * group. The script's stdin stays open until the caller closes it.
    */
   spawn(script: string): Deno.ChildProcess {
-    return this.#spawnSsh([
-      // If the connection has ended, ssh must not open a new one.
-      "-o",
-      "ControlMaster=no",
-      "-o",
-      "ProxyCommand=false",
-      "-o",
-      "ClearAllForwardings=yes",
-    ], script);
+    return this.#spawnSsh(SESSION_ARGS, script);
   }
 
   /**
@@ -283,12 +269,8 @@ export class SshHost {
       "-S",
       this.#controlSocket,
       ...(config === null ? [] : ["-F", config]),
-      "-o",
-      "BatchMode=yes",
-      "-o",
-      "LogLevel=ERROR",
-      "-o",
-      "RemoteCommand=none",
+      ...BATCH_ARGS,
+      ...configArgs({ RemoteCommand: "none", ClearAllForwardings: "yes" }),
       ...sshArgs,
       "--",
       this.name,

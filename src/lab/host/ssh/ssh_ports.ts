@@ -3,6 +3,7 @@
 import { startProgram } from "../../../os/subprocess.ts";
 import { extractErrorLine, readTail } from "../child_output.ts";
 import { waitOrKill } from "../launcher.ts";
+import { BATCH_ARGS, SESSION_ARGS } from "./ssh_args.ts";
 import { SSH_ERROR_EXIT_CODE } from "./ssh_errors.ts";
 
 const CONTROL_TIMEOUT_MS = 5000;
@@ -24,10 +25,7 @@ export class SshPorts {
    */
   async forward(port: number): Promise<void> {
     const address = `127.0.0.1:${port}`;
-    const { code, stderr } = await this.#sendControlRequest("forward", [
-      "-L",
-      `${address}:${address}`,
-    ]);
+    const { code, stderr } = await this.#runSsh(["-O", "forward", "-L", `${address}:${address}`]);
     if (code !== 0) throw new Error(`port ${port} can't be forwarded: ${extractErrorLine(stderr)}`);
   }
 
@@ -37,32 +35,24 @@ export class SshPorts {
    * @throws {Error} with a one-line message, if port forwarding isn't allowed.
    */
   async isTaken(port: number): Promise<boolean> {
-    const { code, stderr } = await this.#sendControlRequest(null, ["-W", `127.0.0.1:${port}`]);
+    const { code, stderr } = await this.#runSsh(["-W", `127.0.0.1:${port}`]);
     if (code !== SSH_ERROR_EXIT_CODE) return true;
     if (/refused/i.test(stderr)) return false;
     throw new Error(`ports can't be forwarded: ${extractErrorLine(stderr)}`);
   }
 
   /** Runs ssh on the control socket, without a remote script or input. */
-  async #sendControlRequest(
-    command: "forward" | null,
+  async #runSsh(
     extraArgs: readonly string[],
   ): Promise<{ readonly code: number; readonly stderr: string }> {
     const args = [
-      ...(command === null ? [] : ["-O", command]),
       // Skip the user's configuration, or -O forward would also request the forwards listed there.
       "-F",
       "none",
       "-S",
       this.#controlSocket,
-      "-o",
-      "BatchMode=yes",
-      "-o",
-      "LogLevel=ERROR",
-      "-o",
-      "ControlMaster=no",
-      "-o",
-      "ProxyCommand=false",
+      ...BATCH_ARGS,
+      ...SESSION_ARGS,
       ...extraArgs,
       "--",
       this.#hostName,
