@@ -17,7 +17,7 @@ import { createTopology, type DirectedLink, type Topology } from "../net/emulati
 import { describeFileError, readTextFile, withErrorLocation } from "../os/files.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
 import { type Entry, FileSchema } from "./config_files/file_schema.ts";
-import { UsageError } from "./exit_codes.ts";
+import { inputError, UsageError } from "./exit_codes.ts";
 import { quote } from "./quote.ts";
 
 /** Large enough for a full mesh of 150 regions. */
@@ -44,6 +44,13 @@ const LINKS_SCHEMA = new FileSchema<Field>({
   lists: ["links", "topology"],
   expected: "REGION REGION LINK, such as eu us delay=40ms",
 });
+
+/** Like {@linkcode loadTopology}, but reports a failure as a problem with `--topology`. */
+export async function readTopologyOption(nameOrFile: string, warn?: Warn): Promise<Topology> {
+  return await loadTopology(nameOrFile, warn).catch((error) => {
+    throw inputError(error, "--topology");
+  });
+}
 
 /**
  * Loads a built-in topology or a topology file. A built-in name takes precedence: to load a file
@@ -121,17 +128,19 @@ function parseRegion(text: string): string {
 }
 
 /**
- * Checks that other processes will be able to read the topology too.
+ * Like {@linkcode readTopologyOption}, for a topology that other processes will read too.
  *
  * @throws {UsageError} if the topology file is a pipe, or a file descriptor that only this process
  * has.
  */
-export async function checkTopologyRereadable(nameOrFile: string): Promise<void> {
-  if (BUILT_IN_TOPOLOGIES.has(nameOrFile)) return;
+export async function readSharedTopology(nameOrFile: string, warn: Warn): Promise<Topology> {
+  const builtIn = BUILT_IN_TOPOLOGIES.get(nameOrFile);
+  if (builtIn !== undefined) return builtIn;
   const info = await Deno.stat(nameOrFile).catch(() => null); // Loading the file will report any error.
   if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(nameOrFile)) {
     throw new UsageError(
       `--topology: ${nameOrFile}: must be readable by several processes, so save it to a file`,
     );
   }
+  return await readTopologyOption(nameOrFile, warn);
 }

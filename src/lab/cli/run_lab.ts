@@ -4,7 +4,7 @@
  */
 
 import { ORDERS, type ProcessId } from "../../base/process.ts";
-import { EXIT_SUCCESS, inputError } from "../../cli/exit_codes.ts";
+import { EXIT_SUCCESS } from "../../cli/exit_codes.ts";
 import { nameList } from "../../cli/quote.ts";
 import {
   chooseLabSecret,
@@ -14,7 +14,7 @@ import {
 } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
+import { readSharedTopology } from "../../cli/topology_file.ts";
 import { resolveSocketOptions, socketEnvironment } from "../../cli/udp_option.ts";
 import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_messages.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
@@ -42,7 +42,7 @@ type LocalLabOptions = ResolvedLabOptions & { readonly topology: string };
 /** Runs the experiment, and returns the exit code. */
 export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promise<number> {
   const { topology: topologyName = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = rawOptions;
-  const topology = await readTopology(topologyName, terminal);
+  const topology = await readSharedTopology(topologyName, (text) => terminal.warn(text));
   // The comparison server doesn't know the regions that the processes take round-robin.
   const sequencer = resolveSequencer(
     rawOptions.sequencer,
@@ -95,15 +95,6 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
 
 function peerName(process: ProcessId): string {
   return `p${process}`;
-}
-
-async function readTopology(name: string, terminal: Terminal): Promise<Topology> {
-  await checkTopologyRereadable(name);
-  try {
-    return await loadTopology(name, (text) => terminal.warn(text));
-  } catch (error) {
-    throw inputError(error, "--topology");
-  }
 }
 
 async function startPeers(

@@ -5,9 +5,8 @@ import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { plural } from "../../base/plural.ts";
 import type { Order } from "../../base/process.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
-import { inputError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { loadTopology } from "../../cli/topology_file.ts";
+import { readTopologyOption } from "../../cli/topology_file.ts";
 import { createTopology, regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type {
@@ -109,7 +108,10 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   ): Promise<OrderPlan> {
     const { topology } = options;
     return savedTopologyData === null
-      ? new OrderPlan(options, topology === undefined ? null : await readTopology(topology, warn))
+      ? new OrderPlan(
+        options,
+        topology === undefined ? null : await readTopologyOption(topology, warn),
+      )
       : OrderPlan.fromData({ options, topology: savedTopologyData });
   }
 
@@ -261,12 +263,6 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     if (topology === null) return null;
     return (from, to) => topology.link(regionOf(topology, from), regionOf(topology, to));
   }
-}
-
-async function readTopology(name: string, warn?: Warn): Promise<Topology> {
-  return await loadTopology(name, warn).catch((error) => {
-    throw inputError(error, "--topology");
-  });
 }
 
 function serializeTopology(topology: Topology | null): SavedTopology | null {

@@ -10,7 +10,7 @@ import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { checkTopologyRereadable } from "../../cli/topology_file.ts";
+import { readSharedTopology } from "../../cli/topology_file.ts";
 import { makeTemporaryFolder } from "../../os/files.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
@@ -34,7 +34,7 @@ import { runUnderLoad } from "./run_under_load.ts";
 import { findSubmissionFiles } from "./submission_files.ts";
 import { formatFlags, optionName, type TestFlags, type TestOptions } from "./test_options.ts";
 import { describeViolation, printWarning, styleVerdict, withFullStop } from "./test_output.ts";
-import { inapplicableFlags, loadTestTopology } from "./test_settings.ts";
+import { inapplicableFlags } from "./test_settings.ts";
 
 /** The default time limit for one program with one workload. */
 const DEFAULT_MAX_TIME_MS = 600_000;
@@ -92,8 +92,7 @@ export async function runGrade(
   const files = findSubmissionFiles(file, submissions, options, graded?.results.students ?? []);
   warnAboutUnusedFlags(commonFlags, submissions, terminal);
   for (const topology of new Set(submissions.map(({ test }) => test.topology))) {
-    if (topology !== undefined) await checkTopologyRereadable(topology);
-    await loadTestTopology({ topology }, warn);
+    if (topology !== undefined) await readSharedTopology(topology, warn);
   }
   const sandboxFor = options.noSandbox ? null : await prepareSandboxes(file);
   const present = submissions.filter((each) => files.get(each)!.absence === null);

@@ -6,7 +6,7 @@ import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { loadTopology } from "../../cli/topology_file.ts";
+import { readTopologyOption } from "../../cli/topology_file.ts";
 import { checkPlan } from "../../cli/values/fault_plan.ts";
 import { firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
 import { LinkModel } from "../../net/emulation/link_model.ts";
@@ -244,14 +244,10 @@ export function describeIneffectiveFlags(test: TestSpec): string[] {
 
 /** @throws {UsageError} If the test names a topology that doesn't exist. */
 export async function loadTestTopology(
-  { topology }: Pick<TestSpec, "topology">,
+  { topology }: TestSpec,
   warn: Warn,
 ): Promise<Topology | null> {
-  try {
-    return topology === undefined ? null : await loadTopology(topology, warn);
-  } catch (error) {
-    throw inputError(error, "--topology");
-  }
+  return topology === undefined ? null : await readTopologyOption(topology, warn);
 }
 
 /** Throws a `UsageError` with advice if the program doesn't exist. */

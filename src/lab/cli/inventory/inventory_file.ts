@@ -21,7 +21,7 @@ import { readEntries, type Warn } from "../../../cli/config_files/config_file.ts
 import { type Entry, FileSchema } from "../../../cli/config_files/file_schema.ts";
 import { inputError } from "../../../cli/exit_codes.ts";
 import { quote } from "../../../cli/quote.ts";
-import { checkTopologyRereadable, loadTopology } from "../../../cli/topology_file.ts";
+import { readSharedTopology } from "../../../cli/topology_file.ts";
 import { parseAddress } from "../../../cli/values/address.ts";
 import { parseName } from "../../../cli/values/keywords.ts";
 import { checkRegion } from "../../../net/emulation/topology.ts";
@@ -99,10 +99,7 @@ export async function readInventory(
     throw inputError(error, "--inventory");
   });
   if (topology === undefined) return inventory;
-  await checkTopologyRereadable(topology);
-  const loadedTopology = await loadTopology(topology, warn).catch((error) => {
-    throw inputError(error, "--topology");
-  });
+  const loadedTopology = await readSharedTopology(topology, warn);
   for (const { region, line } of inventory.peers) {
     try {
       checkRegion(loadedTopology, region);
