@@ -58,12 +58,12 @@ export class DeploymentHosts {
    *
    * @throws {HostFailures} listing each host that failed.
    */
-  async forEachHost(
+  async forEachHost<Result>(
     hosts: readonly InventoryHost[],
-    work: (deployed: DeployedHost, host: InventoryHost) => Promise<void>,
-  ): Promise<void> {
-    await forEachHost(hosts, async (host) => {
-      await work(this.deployedHost(host, await this.#labHosts.connect(host)), host);
+    work: (deployed: DeployedHost, host: InventoryHost) => Promise<Result>,
+  ): Promise<Result[]> {
+    return await forEachHost(hosts, async (host) => {
+      return await work(this.deployedHost(host, await this.#labHosts.connect(host)), host);
     });
   }
 
@@ -74,11 +74,8 @@ export class DeploymentHosts {
 
   /** Returns the state of the deployment on each host. */
   async inspect(hosts = this.#inventory.hosts): Promise<Deployments> {
-    const deployments = new Map<InventoryHost, DeploymentState | null>();
-    await this.forEachHost(hosts, async (deployed, host) => {
-      deployments.set(host, await deployed.inspect());
-    });
-    return deployments;
+    const states = await this.forEachHost(hosts, (deployed) => deployed.inspect());
+    return new Map(hosts.map((host, i) => [host, states[i] ?? null]));
   }
 
   /** Returns the secret of the group on these hosts, or undefined if no group is running. */
@@ -100,11 +97,8 @@ export class DeploymentHosts {
    * invocations get the same secret.
    */
   async agreeOnSecret(): Promise<string> {
-    let secret = newSecret(null);
-    await this.forEachHost([this.#inventory.manager], async (deployed) => {
-      secret = await deployed.agreeOnSecret(secret);
-    });
-    return secret;
+    const propose = (deployed: DeployedHost) => deployed.agreeOnSecret(newSecret(null));
+    return (await this.forEachHost([this.#inventory.manager], propose))[0]!;
   }
 
   /**

@@ -24,42 +24,35 @@ export function hostFailure({ host }: InventoryHost, reason: string): HostFailur
 }
 
 /**
- * Runs `work` for each host, in parallel.
+ * Runs `work` for each host, in parallel, and returns the results in the order of the hosts.
  *
  * @throws {HostFailures} listing each host that failed.
  */
-export async function forEachHost(
+export async function forEachHost<Result>(
   hosts: readonly InventoryHost[],
-  work: (host: InventoryHost) => void | Promise<void>,
-): Promise<void> {
-  const lines = Array.from(
-    await collectFailures(hosts, work),
-    ([{ host }, reason]) => `${host}: ${reason}`,
-  );
-  if (lines.length > 0) throw new HostFailures(lines);
+  work: (host: InventoryHost) => Result | Promise<Result>,
+): Promise<Result[]> {
+  const failures = new Map<InventoryHost, string>();
+  const results = await forEachRemainingHost(hosts, failures, work);
+  if (failures.size === 0) return results;
+  throw new HostFailures(Array.from(failures, ([{ host }, reason]) => `${host}: ${reason}`));
 }
 
-/** Runs `work` for each host that isn't in `failures`, and adds those that fail. */
-export async function forEachRemainingHost(
+/**
+ * Runs `work` for each host that isn't in `failures`, and adds those that fail. Returns the others'
+ * results.
+ */
+export async function forEachRemainingHost<Result>(
   hosts: readonly InventoryHost[],
   failures: Map<InventoryHost, string>,
-  work: (host: InventoryHost) => Promise<void>,
-): Promise<void> {
+  work: (host: InventoryHost) => Result | Promise<Result>,
+): Promise<Result[]> {
   const remainingHosts = hosts.filter((host) => !failures.has(host));
-  for (const [host, reason] of await collectFailures(remainingHosts, work)) {
-    failures.set(host, reason);
+  const outcomes = await Promise.allSettled(remainingHosts.map(async (host) => await work(host)));
+  const results: Result[] = [];
+  for (const [index, outcome] of outcomes.entries()) {
+    if (outcome.status === "fulfilled") results.push(outcome.value);
+    else failures.set(remainingHosts[index]!, outcome.reason.message);
   }
-}
-
-/** Like {@linkcode forEachHost}, but returns the error messages by host instead of throwing. */
-export async function collectFailures(
-  hosts: readonly InventoryHost[],
-  work: (host: InventoryHost) => void | Promise<void>,
-): Promise<Map<InventoryHost, string>> {
-  const results = await Promise.allSettled(hosts.map(async (host) => await work(host)));
-  const failures = new Map<InventoryHost, string>();
-  for (const [index, result] of results.entries()) {
-    if (result.status === "rejected") failures.set(hosts[index]!, result.reason.message);
-  }
-  return failures;
+  return results;
 }

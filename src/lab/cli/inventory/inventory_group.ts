@@ -24,7 +24,7 @@ interface DeployedHosts {
   forEachHost(
     hosts: readonly InventoryHost[],
     work: (deployed: DeployedHost, host: InventoryHost) => Promise<void>,
-  ): Promise<void>;
+  ): Promise<unknown>;
 }
 
 type GroupSettings = Pick<ServerOptions, "secret" | "isRunInProgress">;
