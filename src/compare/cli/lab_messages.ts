@@ -69,10 +69,6 @@ export interface LabProvenance {
   readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
-export function formatLabProvenance(provenance: LabProvenance): string {
-  return JSON.stringify(provenance);
-}
-
 /** Reads the provenance from the environment, or returns null if no lab started this process. */
 export function readLabProvenance(): LabProvenance | null {
   const text = Deno.env.get(PROVENANCE_VARIABLE);

@@ -13,11 +13,7 @@ import {
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { liveArgs } from "../../compare/cli/experiment_options.ts";
 import { type Experiment, experimentArgs } from "../../compare/cli/format_experiment.ts";
-import {
-  formatLabProvenance,
-  type LabProvenance,
-  PROVENANCE_VARIABLE,
-} from "../../compare/cli/lab_messages.ts";
+import { type LabProvenance, PROVENANCE_VARIABLE } from "../../compare/cli/lab_messages.ts";
 import {
   type FaultOptions,
   firstFaultOption,
@@ -123,9 +119,7 @@ export function labEnvironment(
   return {
     [LAB_VARIABLE]: isInteractive ? LAB_FORWARDS_ENTER : "1",
     [TITLE_VARIABLE]: "mpcomm lab",
-    [PROVENANCE_VARIABLE]: formatLabProvenance(
-      buildLabProvenance(options, locationPhrase, inventory),
-    ),
+    [PROVENANCE_VARIABLE]: JSON.stringify(buildLabProvenance(options, locationPhrase, inventory)),
   };
 }
 

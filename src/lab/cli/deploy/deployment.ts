@@ -25,12 +25,12 @@ import { install } from "./install.ts";
 
 /**
  * A deployment: processes on the hosts of an inventory that keep running between invocations of
- * `mpcomm deploy`. Each verb is a method that returns the exit code.
+ * `mpcomm deploy`. Each verb is a method, here or in `runs`, that returns the exit code.
  */
 export class Deployment {
+  readonly runs: DeploymentRuns;
   readonly #options: DeployOptions;
   readonly #hosts: DeploymentHosts;
-  readonly #runs: DeploymentRuns;
   /** Null for verbs that don't install the executable. */
   readonly #executables: Executables | null;
   readonly #labHosts: LabHosts;
@@ -45,7 +45,7 @@ export class Deployment {
   ) {
     this.#options = options;
     this.#hosts = hosts;
-    this.#runs = new DeploymentRuns(options, hosts, terminal);
+    this.runs = new DeploymentRuns(options, hosts, terminal);
     this.#executables = executables;
     this.#labHosts = labHosts;
     this.#terminal = terminal;
@@ -57,7 +57,7 @@ export class Deployment {
     const deployments = await this.#hosts.inspect();
     const run = deployments.get(compare)?.run;
     let exitCode = run?.exitCode ?? EXIT_FAILURE;
-    if (run?.fetchState === "leaving" && this.#runs.isThisRun(run.commandLine)) {
+    if (run?.fetchState === "leaving" && this.runs.isThisRun(run.commandLine)) {
       this.#hosts.printNotice(
         compare,
         "the results have already been fetched; only the cleanup remains",
@@ -65,7 +65,7 @@ export class Deployment {
     } else {
       try {
         await this.up();
-        exitCode = await this.#runs.run("leaving");
+        exitCode = await this.runs.run("leaving");
       } catch (error) {
         await this.#rollBack(deployments);
         throw error;
@@ -130,21 +130,6 @@ export class Deployment {
     return 0;
   }
 
-  /** Starts a run, or reattaches to a run with the same options. */
-  async run(): Promise<number> {
-    return await this.#runs.run();
-  }
-
-  /** Stops the current run, and fetches its results so far. */
-  async stop(): Promise<number> {
-    return await this.#runs.stop();
-  }
-
-  /** Fetches the results of the latest run. */
-  async fetch(): Promise<number> {
-    return await this.#runs.fetch();
-  }
-
   async status(): Promise<number> {
     return await this.#printPerHost(
       "status",
@@ -155,9 +140,7 @@ export class Deployment {
         const missingServerMessage = describeMissingServer(host, state);
         const lines = describeState(host, state);
         if (missingServerMessage !== undefined) {
-          throw new Error(
-            [...lines, missingServerMessage].join("\n"),
-          );
+          throw new Error([...lines, missingServerMessage].join("\n"));
         }
         return lines.join("\n");
       },
@@ -194,8 +177,8 @@ export class Deployment {
       const state = (await inspection.catch(() => null))?.get(host);
       if (state?.run?.fetchState !== "unfetched" || state.otherOwners.has("compare")) continue;
       await (state.running.has("compare")
-        ? this.#runs.stop(host)
-        : this.#runs.fetch("fetched", host));
+        ? this.runs.stop(host)
+        : this.runs.fetch("fetched", host));
     }
     await this.#hosts.forEachHost(hosts, async (deployed, host) => {
       const state = (await inspections.get(host)!).get(host)!;

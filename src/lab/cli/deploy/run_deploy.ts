@@ -37,9 +37,8 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   if (["all", "run", "fetch", "stop"].includes(verb)) {
     await makeOutputFolder(results, "--out", terminal);
   }
-  const findExecutables = async () => await Executables.find(options.executables);
   const executables = ["all", "up", "check", "install"].includes(verb)
-    ? await findExecutables()
+    ? await Executables.find(options.executables)
     : null;
   using signals = catchSignals({ terminal });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
@@ -53,6 +52,7 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   const deployment = new Deployment(options, deploymentHosts, executables, labHosts, terminal);
   try {
     await labHosts.open();
+    if (verb === "run" || verb === "stop" || verb === "fetch") return await deployment.runs[verb]();
     return await deployment[verb]();
   } catch (error) {
     if (signals.stop.aborted) {

@@ -51,9 +51,9 @@ type ConnectOptions = Pick<LabOptions, "sshConfig" | "acceptNewHostKeys" | "wait
  * crashes.
  */
 export class LabHosts implements AsyncDisposable {
+  readonly stop: AbortSignal;
   readonly #options: ConnectOptions;
   readonly #terminal: Terminal;
-  readonly #stopSignal: AbortSignal;
   /** Both maps are keyed by the host's name in the inventory. */
   readonly #readyHosts = new Map<string, ReadyHost>();
   readonly #connections = new Map<string, SshHost>();
@@ -66,11 +66,7 @@ export class LabHosts implements AsyncDisposable {
   constructor(options: ConnectOptions, terminal: Terminal, stop: AbortSignal) {
     this.#options = options;
     this.#terminal = terminal;
-    this.#stopSignal = stop;
-  }
-
-  get stop(): AbortSignal {
-    return this.#stopSignal;
+    this.stop = stop;
   }
 
   /**
@@ -108,23 +104,18 @@ export class LabHosts implements AsyncDisposable {
     };
     for (let isFirstAttempt = true;; isFirstAttempt = false) {
       try {
-        const ssh = await SshHost.connect(
-          host.host,
-          this.#nextSocketId++,
-          options,
-          this.#stopSignal,
-        );
+        const ssh = await SshHost.connect(host.host, this.#nextSocketId++, options, this.stop);
         this.#connections.set(host.host, ssh);
         return ssh;
       } catch (error) {
         const { message } = error as Error;
         const shouldGiveUp = performance.now() - this.#startedAt > waitMs ||
-          this.#stopSignal.aborted;
+          this.stop.aborted;
         if (shouldGiveUp || !mayBeBooting(message)) throw error;
         if (isFirstAttempt) {
           this.#terminal.notice(`${host.host}: waiting until it can be reached: ${message}`);
         }
-        await pause(RETRY_DELAY_MS, this.#stopSignal);
+        await pause(RETRY_DELAY_MS, this.stop);
       }
     }
   }
@@ -149,7 +140,7 @@ export class LabHosts implements AsyncDisposable {
     const reportProgress = createProgressReporter(hosts.length, this.#terminal);
     reportProgress({});
     const killConnections = () => this.#connections.forEach((ssh) => ssh.kill());
-    this.#stopSignal.addEventListener("abort", killConnections);
+    this.stop.addEventListener("abort", killConnections);
     try {
       await onAllHosts(async (host) => {
         await executables.forSystem((await this.connect(host)).system);
@@ -163,7 +154,7 @@ export class LabHosts implements AsyncDisposable {
         this.#readyHosts.set(host.host, { ssh, executable: target, sha256: executable.sha256 });
       });
     } finally {
-      this.#stopSignal.removeEventListener("abort", killConnections);
+      this.stop.removeEventListener("abort", killConnections);
       this.#terminal.progress("");
     }
   }

@@ -17,7 +17,7 @@ import { extractErrorLine, readLines, readTail } from "../child_output.ts";
 import { closeInput, signalChild, waitOrKill, writeText } from "../launcher.ts";
 import { buildExecScript, type RemoteExecutable } from "../remote_executable.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
-import { PROBE_ARGS } from "./probe_entry.ts";
+import { PROBE_OPTION } from "./probe_entry.ts";
 import {
   type ProbeCommand,
   type ProbePlan,
@@ -153,7 +153,9 @@ class HostProbe {
 
   constructor(ssh: SshHost, executable: RemoteExecutable, plan: ProbePlan) {
     this.#ssh = ssh;
-    this.#child = ssh.spawn(`echo '${OUTPUT_MARKER}'; ${buildExecScript(executable, PROBE_ARGS)}`);
+    this.#child = ssh.spawn(
+      `echo '${OUTPUT_MARKER}'; ${buildExecScript(executable, [PROBE_OPTION])}`,
+    );
     this.ready = this.#open(plan);
   }
 

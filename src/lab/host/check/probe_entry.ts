@@ -6,9 +6,7 @@
  */
 
 /** An internal option that isn't shown in the help. */
-const PROBE_OPTION = "--probe";
-
-export const PROBE_ARGS: readonly string[] = [PROBE_OPTION];
+export const PROBE_OPTION = "--probe";
 
 /** Returns whether the arguments ask mpcomm to run as a probe. */
 export function isProbe(args: readonly string[]): boolean {

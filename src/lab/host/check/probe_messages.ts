@@ -4,7 +4,7 @@
  */
 
 import type { Address } from "../../../base/address.ts";
-import type { PathUpdate, Transport } from "../../protocol/messages.ts";
+import type { Transport } from "../../protocol/messages.ts";
 
 export interface ProbePort extends Address {
   readonly transport: Transport;
@@ -58,11 +58,8 @@ export interface ProbeReady {
   readonly sameAs?: number | undefined;
 }
 
-/** The second message from a probe, which acknowledges the targets. */
+/** The second message from a probe, which acknowledges the targets. `PathUpdate`s follow. */
 export interface ProbeStarted {
   /** The probe's clock, in Unix milliseconds. */
   readonly clock: number;
 }
-
-/** All further messages from a probe. */
-export type ProbeUpdate = PathUpdate;

@@ -11,7 +11,7 @@ import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram
 import { refuseOverlap } from "../../../net/overlapping_bind.ts";
 import { isIPv6, resolveHost } from "../../../net/resolve.ts";
 import { pause } from "../../../os/pause.ts";
-import type { PathOutcome } from "../../protocol/messages.ts";
+import type { PathOutcome, PathUpdate } from "../../protocol/messages.ts";
 import { readLines } from "../child_output.ts";
 import type {
   ProbeCommand,
@@ -20,7 +20,6 @@ import type {
   ProbeReady,
   ProbeStarted,
   ProbeTarget,
-  ProbeUpdate,
 } from "./probe_messages.ts";
 
 /** The interval for resending datagrams, since some may be lost. */
@@ -291,7 +290,7 @@ class ProbeProcess {
 
   #reportResolved(path: number, host: string, ip: string): void {
     if (ip === host || this.#stopSignal.aborted) return;
-    const update: ProbeUpdate = { resolved: [[path, ip]], rounds: this.#roundCount };
+    const update: PathUpdate = { resolved: [[path, ip]], rounds: this.#roundCount };
     this.#print(JSON.stringify(update));
   }
 
@@ -306,7 +305,7 @@ class ProbeProcess {
     this.#isReportScheduled = true;
     setTimeout(() => {
       this.#isReportScheduled = false;
-      const update: ProbeUpdate = {
+      const update: PathUpdate = {
         ends: this.#pendingOutcomes,
         arrived: this.#pendingArrivals,
         rounds: this.#roundCount,
