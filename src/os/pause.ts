@@ -18,11 +18,11 @@ export async function pause(ms: Millis, signal?: AbortSignal): Promise<void> {
   signal?.removeEventListener("abort", wake);
 }
 
-/** Waits for `work`, but at most `ms` milliseconds. */
-export async function waitAtMost(ms: Millis, work: Promise<unknown>): Promise<void> {
+/** Waits for `work`, but at most `ms` milliseconds. Returns its result, if there is one by then. */
+export async function waitAtMost<T>(ms: Millis, work: Promise<T>): Promise<T | void> {
   const timerController = new AbortController();
   try {
-    await Promise.race([work, pause(ms, timerController.signal)]);
+    return await Promise.race([work, pause(ms, timerController.signal)]);
   } finally {
     timerController.abort();
   }

@@ -58,6 +58,14 @@ export async function sendStartSignal(terminal: Terminal): Promise<void> {
   }
 }
 
+/**
+ * Resolves when the user presses Enter, which starts a run that waits for the live page. Never
+ * resolves if the input ends or `stop` is aborted first.
+ */
+export async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
+  if (await terminal.nextLine(stop) === null) await new Promise(() => {});
+}
+
 /** The environment variable that holds the {@linkcode LabProvenance}, as JSON. */
 export const PROVENANCE_VARIABLE = "MPCOMM_PROVENANCE";
 

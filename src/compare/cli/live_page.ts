@@ -16,7 +16,7 @@ import type { RunProgress } from "../host/comparison.ts";
 import { LiveServer } from "../host/live_server.ts";
 import type { JournalSlice, RunViewer } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
-import { signalRemoteLab } from "./lab_messages.ts";
+import { signalRemoteLab, untilEnter } from "./lab_messages.ts";
 
 /** The maximum number of events per run on the live page. The report includes more events. */
 const MAX_EVENTS = 20_000;
@@ -280,14 +280,6 @@ export class LivePage {
     this.#progressMessageId = null;
     this.#nextProgressAt = 0;
   }
-}
-
-/**
- * Resolves when the user presses Enter. Never resolves if the input ends or `stop` is aborted
- * first.
- */
-async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
-  if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }
 
 function roundToMicroseconds(ms: number): number {

@@ -22,7 +22,7 @@ import {
 import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
 import { checkSequencerOrder } from "../../multicast/cli/sequencer_option.ts";
 import { formatLinkOverride, type LinkSpec } from "../../net/emulation/link_spec.ts";
-import { commandLine } from "../../os/shell_quote.ts";
+import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { DEFAULT_MESSAGES, type LabOptions } from "./lab_options.ts";
 
@@ -86,8 +86,7 @@ export function compareArgs(
     "--manager",
     managerAddress,
     ...experimentArgs(options),
-    ...(out === undefined ? [] : ["--out", out]),
-    ...(report === undefined ? [] : ["--report", report]),
+    ...optionArgs({ "--out": out, "--report": report }),
     ...liveArgs(options),
     ...(terminal.json ? ["--json"] : []),
     ...(terminal.quiet ? ["--quiet"] : []),
@@ -136,9 +135,7 @@ function buildLabProvenance(
     "lab",
     ...(inventory === null ? [] : ["--inventory", inventory]),
     ...experimentArgs({ ...options, peers: inventory === null ? peers : null }),
-    ...(topology === undefined ? [] : ["--topology", topology]),
-    ...(link === null ? [] : ["--link", link]),
-    ...(report === undefined ? [] : ["--report", report]),
+    ...optionArgs({ "--topology": topology, "--link": link ?? undefined, "--report": report }),
   ];
   return {
     command: commandLine(args),
@@ -148,14 +145,6 @@ function buildLabProvenance(
       ["Where it ran", locationPhrase],
     ],
   };
-}
-
-/**
- * Resolves when the user presses Enter. Never resolves if the input ends or `stop` is aborted
- * first.
- */
-export async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
-  if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }
 
 /**

@@ -16,7 +16,11 @@ import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { readSharedTopology } from "../../cli/topology_file.ts";
 import { resolveSocketOptions, socketEnvironment } from "../../cli/udp_option.ts";
-import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_messages.ts";
+import {
+  START_PORT_VARIABLE,
+  StartSignalListener,
+  untilEnter,
+} from "../../compare/cli/lab_messages.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
@@ -29,7 +33,6 @@ import {
   type ResolvedLabOptions,
   resolveLabOptions,
   runExperiment,
-  untilEnter,
 } from "./lab_experiment.ts";
 import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 

@@ -72,17 +72,14 @@ export class Executables {
     const path = this.#localExecutable !== null && platform === localPlatform()
       ? this.#localExecutable
       : `${this.#folder}/mpcomm-${platform}`;
-    let pendingRead = this.#cache.get(path);
-    if (pendingRead === undefined) {
-      pendingRead = readExecutable(path);
-      this.#cache.set(path, pendingRead);
-    }
-    const executable = await pendingRead.catch((error) => {
-      throw new Error(
-        `no executable for ${platform}: ${path}: ${describeFileError(error)} (see --executables)`,
-        { cause: error },
-      );
-    });
+    const executable = await this.#cache.getOrInsertComputed(path, readExecutable).catch(
+      (error) => {
+        throw new Error(
+          `no executable for ${platform}: ${path}: ${describeFileError(error)} (see --executables)`,
+          { cause: error },
+        );
+      },
+    );
     const checksum = path === this.#localExecutable
       ? null
       : await readChecksum(this.#folder, `mpcomm-${platform}`);

@@ -9,6 +9,7 @@ import { LAB_SIGNALS, LAB_TERMINAL_VARIABLE, type LabTerminal } from "../../../c
 import { untilAborted } from "../../../cli/signals.ts";
 import { STANDARD_STREAMS } from "../../../cli/terminal/streams.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { untilEnter } from "../../../compare/cli/lab_messages.ts";
 import { disposeOnExit } from "../../../os/dispose_on_exit.ts";
 import { makeTemporaryFolder } from "../../../os/files.ts";
 import { pause } from "../../../os/pause.ts";
@@ -22,7 +23,6 @@ import {
   compareArgs,
   labEnvironment,
   type ResolvedLabOptions,
-  untilEnter,
 } from "../lab_experiment.ts";
 import { hostFailure } from "./host_failures.ts";
 import type { Inventory } from "./inventory_file.ts";

@@ -10,7 +10,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { OUTPUT_MARKER, skipPreamble } from "../ssh/preamble.ts";
-import { pause } from "../../../os/pause.ts";
+import { waitAtMost } from "../../../os/pause.ts";
 import type { NetworkPath, PathUpdate } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
 import { extractErrorLine, readLines, readTail } from "../child_output.ts";
@@ -103,10 +103,7 @@ export async function probeNetwork(
     }
     while (!results.isComplete && !probes.every((probe) => probe.isQuiet)) {
       onProgress(results.finalCount, testablePaths.length);
-      const timeoutController = new AbortController();
-      const outputTimeout = pause(OUTPUT_TIMEOUT_MS, timeoutController.signal).then(() => false);
-      const hasUpdate = await Promise.race([nextUpdate.promise, outputTimeout]);
-      timeoutController.abort();
+      const hasUpdate = await waitAtMost(OUTPUT_TIMEOUT_MS, nextUpdate.promise);
       if (!hasUpdate || signal.aborted) break;
       nextUpdate = Promise.withResolvers();
     }

@@ -3,6 +3,7 @@
  * other hosts' ports, and reports what arrives. It exits when its stdin is closed.
  */
 
+import { loopbackIfWildcard } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { DatagramCipher } from "../../../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
@@ -170,7 +171,7 @@ class ProbeProcess {
   async #findLocalProbe({ host, port }: ProbePort): Promise<number | undefined> {
     const signal = AbortSignal.any([this.#stopSignal, AbortSignal.timeout(REPLY_TIMEOUT_MS)]);
     try {
-      using connection = await Deno.connect({ hostname: loopbackFor(host), port, signal });
+      using connection = await Deno.connect({ hostname: loopbackIfWildcard(host), port, signal });
       const timeout = pause(REPLY_TIMEOUT_MS, signal).then(() => "");
       const line = await Promise.race([readFirstLine(connection), timeout]);
       const greetingPrefix = this.#formatGreeting("");
@@ -184,14 +185,12 @@ class ProbeProcess {
 
   /** Returns whether a group process holds this local port and replies to probes. */
   async #repliesToProbes({ host, port }: ProbePort): Promise<boolean> {
-    const hostname = loopbackFor(host);
+    const hostname = loopbackIfWildcard(host);
     const replied = Promise.withResolvers<boolean>();
     this.#onLocalReply = () => replied.resolve(true);
     void pause(REPLY_TIMEOUT_MS, this.#stopSignal).then(() => replied.resolve(false));
     await this.#sendToDeployedProcess(LOCAL_PATH_INDEX, 0, { transport: "udp", hostname, port })
-      .catch(
-        () => {},
-      );
+      .catch(() => {});
     const hasReplied = await replied.promise;
     this.#onLocalReply = () => {};
     return hasReplied;
@@ -319,11 +318,6 @@ class ProbeProcess {
 
 function addressKey({ hostname, port }: Deno.NetAddr): string {
   return `${hostname} ${port}`;
-}
-
-/** Returns the loopback address of the same IP version. */
-function loopbackFor(host: string): string {
-  return isIPv6(host) ? "::1" : "127.0.0.1";
 }
 
 /**
