@@ -62,8 +62,9 @@ export class Comparison {
         `${members.length} processes are registered, and a group has at most ${MAX_GROUP_SIZE}`,
       );
     }
+    const context = { signal, authenticator };
     const memberConnections = await Promise.all(
-      members.map((member) => connectToMember(member, signal, authenticator)),
+      members.map((each) => connectToMember(each, context)),
     );
     const reachable = memberConnections.filter(({ connection }) => connection !== null);
     const unreachable = memberConnections.filter(({ connection }) => connection === null);
@@ -71,7 +72,7 @@ export class Comparison {
     for (const { connection } of reachable.slice(maxCount)) connection!.close();
     const rank = ({ member }: MemberConnection) => names.indexOf(member.name);
     chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
-    return new Comparison(await chooseUdpHosts(chosen, signal, authenticator), authenticator);
+    return new Comparison(await chooseUdpHosts(chosen, context), authenticator);
   }
 
   get size(): number {
@@ -112,6 +113,7 @@ export class Comparison {
    */
   async #reconnect(timeoutMs: Millis, { listRegistered, signal }: RunObserver): Promise<void> {
     const deadline = performance.now() + timeoutMs;
+    const context = { signal, authenticator: this.#authenticator };
     while (
       listRegistered !== undefined && !signal.aborted &&
       this.#memberConnections.some(isDisconnected)
@@ -120,12 +122,7 @@ export class Comparison {
       this.#memberConnections = await Promise.all(this.#memberConnections.map(async (current) => {
         const member = members.find(({ name }) => name === current.member.name);
         if (!isDisconnected(current) || member === undefined) return current;
-        const reconnected = await reconnectToMember(
-          member,
-          current,
-          signal,
-          this.#authenticator,
-        );
+        const reconnected = await reconnectToMember(member, current, context);
         return reconnected.connection === null ? current : reconnected;
       }));
       const isAwaitingRestart = this.#memberConnections.some((candidate) =>

@@ -493,6 +493,7 @@ export class GroupRun {
   /** Admits restarted processes until the run is over. */
   async #admitRestarted(): Promise<void> {
     const { signal } = this.#abortController;
+    const context = { signal, authenticator: this.#observer.authenticator };
     for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
       const vacantSlots = this.#slots.filter(({ link, vacancy }) =>
         vacancy !== null && link.isDisconnected
@@ -511,8 +512,7 @@ export class GroupRun {
         const memberConnection = await reconnectToMember(
           member,
           slot.link.memberConnection,
-          signal,
-          this.#observer.authenticator,
+          context,
         );
         if (memberConnection.connection === null) continue; // This is still the dead process's registration.
         if (this.#admitsJoiners) this.#admit(slot, memberConnection);

@@ -23,6 +23,12 @@ const TIMEOUT_MS: Millis = 5000;
 
 const ADDRESS_FIELDS = ["udp", "control"] as const;
 
+/** What all connections of a comparison share. */
+export interface ConnectContext {
+  readonly signal: AbortSignal;
+  readonly authenticator: Authenticator | undefined;
+}
+
 /** A member, and either a connection to it or the connection error. */
 export interface MemberConnection {
   /** Its addresses are those that the run uses. */
@@ -34,45 +40,44 @@ export interface MemberConnection {
 /** Connects to the registered host, or to the public one if the member answers only there. */
 export async function connectToMember(
   member: Member,
-  signal: AbortSignal,
-  authenticator?: Authenticator,
+  context: ConnectContext,
 ): Promise<MemberConnection> {
   const { publicHost, control } = member;
-  if (publicHost === undefined) return await connect(member, signal, authenticator);
+  if (publicHost === undefined) return await connect(member, context);
   let isAnotherAtRegisteredHost = false;
   const tryHost = async (host: string, signal: AbortSignal) => {
-    const responder = await probe(host, member, { signal, authenticator, timeoutMs: TIMEOUT_MS });
+    const responder = await probe(host, member, { ...context, signal, timeoutMs: TIMEOUT_MS });
     if (responder === "self") return { host, close() {} };
     isAnotherAtRegisteredHost ||= responder === "other" && host === control.host;
     throw new Error(`${member.name} doesn't answer at ${host}`);
   };
-  const answer = await connectToAny([control.host, publicHost], tryHost, signal, SHORT_WAIT_MS)
+  const hosts = [control.host, publicHost];
+  const answer = await connectToAny(hosts, tryHost, context.signal, SHORT_WAIT_MS)
     .catch(() => null);
   if (answer === null) {
     // A paused process answers no probe, but its kernel accepts connections.
-    const options = { signal, authenticator, timeoutMs: SHORT_WAIT_MS };
+    const options = { ...context, timeoutMs: SHORT_WAIT_MS };
     const connection = isAnotherAtRegisteredHost
       ? null
       : await connectTcp("process", control, options).catch(() => null);
     return { member, connection, failure: connection === null ? describeFailure(member) : null };
   }
   const fields = answer.host === publicHost ? ADDRESS_FIELDS : [];
-  return await connect(withPublicHost(member, fields), signal, authenticator);
+  return await connect(withPublicHost(member, fields), context);
 }
 
 /** Connects to a restarted member. Behind the same NAT, it is reached like its predecessor. */
 export function reconnectToMember(
   member: Member,
   { member: predecessor, connection }: MemberConnection,
-  signal: AbortSignal,
-  authenticator?: Authenticator,
+  context: ConnectContext,
 ): Promise<MemberConnection> {
   const { publicHost } = member;
   if (connection === null || publicHost !== predecessor.publicHost) {
-    return connectToMember(member, signal, authenticator);
+    return connectToMember(member, context);
   }
   const fields = ADDRESS_FIELDS.filter((field) => predecessor[field].host === publicHost);
-  return connect(withPublicHost(member, fields), signal, authenticator);
+  return connect(withPublicHost(member, fields), context);
 }
 
 /**
@@ -81,8 +86,7 @@ export function reconnectToMember(
  */
 export async function chooseUdpHosts(
   connections: readonly MemberConnection[],
-  signal: AbortSignal,
-  authenticator?: Authenticator,
+  context: ConnectContext,
 ): Promise<readonly MemberConnection[]> {
   const members = connections.flatMap(({ member, connection }) => connection ? [member] : []);
   const isOnOneMachine = members.every(({ udp }) => isLoopback(udp.host));
@@ -97,7 +101,7 @@ export async function chooseUdpHosts(
     if (spansNetworks) return true;
     // A network may route between its private and public addresses, so this case needs evidence.
     return members.some((other) => !neighbors.includes(other) && !isInternal(other.udp.host)) &&
-      await probe(publicHost, member, { signal, authenticator, timeoutMs: SHORT_WAIT_MS }) ===
+      await probe(publicHost, member, { ...context, timeoutMs: SHORT_WAIT_MS }) ===
         "self";
   };
   return await Promise.all(connections.map(async (current) => {
@@ -133,16 +137,9 @@ function describeFailure({ udp, control, publicHost }: Member): string {
     `${udp.port} in its firewall or security group, or forward them on its router${portRemedy}`;
 }
 
-async function connect(
-  member: Member,
-  signal: AbortSignal,
-  authenticator?: Authenticator,
-): Promise<MemberConnection> {
+async function connect(member: Member, context: ConnectContext): Promise<MemberConnection> {
   try {
-    const connection = await connectTcp(`process ${member.name}`, member.control, {
-      signal,
-      authenticator,
-    });
+    const connection = await connectTcp(`process ${member.name}`, member.control, context);
     return { member, connection, failure: null };
   } catch (error) {
     const { message, cause } = error as Error;
