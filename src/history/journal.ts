@@ -150,19 +150,18 @@ export class Journal implements Recorder {
   }
 
   /**
-   * Returns the columns as subarrays (not copies), trimmed to the journal's length. Don't append
+   * Returns the columns as subarrays (not copies), by default with all events. Don't append
    * while using them.
    */
-  columns(): JournalColumns {
+  columns(start = 0, end = this.#length): JournalColumns {
     const { kind, sender, seq, time, at, size } = this.#columns;
-    const end = this.#length;
     return {
-      kind: kind.subarray(0, end),
-      sender: sender.subarray(0, end),
-      seq: seq.subarray(0, end),
-      time: time.subarray(0, end),
-      at: at.subarray(0, end),
-      size: size.subarray(0, end),
+      kind: kind.subarray(start, end),
+      sender: sender.subarray(start, end),
+      seq: seq.subarray(start, end),
+      time: time.subarray(start, end),
+      at: at.subarray(start, end),
+      size: size.subarray(start, end),
     };
   }
 }

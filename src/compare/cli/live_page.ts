@@ -6,6 +6,7 @@ import { untilAborted } from "../../cli/signals.ts";
 import { isInBackground, waitForLabEnter } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { explainBinding, printViewerHint } from "../../cli/warnings.ts";
+import type { JournalColumns } from "../../history/journal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { loadReportAssets } from "../../report/cli/report_assets.ts";
 import { type PageAssets, renderLiveHtml, renderReportHtml } from "../../report/html_report.ts";
@@ -14,7 +15,7 @@ import type { ReportData } from "../../report/report_data.ts";
 import type { RunSummary } from "../../report/run_event.ts";
 import type { RunProgress } from "../host/comparison.ts";
 import { LiveServer } from "../host/live_server.ts";
-import type { JournalSlice, RunViewer } from "../host/peer_link.ts";
+import type { RunViewer } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
 import { signalRemoteLab, untilEnter } from "./lab_messages.ts";
 
@@ -230,7 +231,7 @@ export class LivePage {
     await this.#server.close(stop.aborted ? INTERRUPTED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
   }
 
-  #publishEvents(process: number, events: JournalSlice, startAt: number): void {
+  #publishEvents(process: number, events: JournalColumns, startAt: number): void {
     const nanToNull = (value: number) => Number.isNaN(value) ? null : value;
     this.#runMessageIds.push(this.#publish({
       type: "events",

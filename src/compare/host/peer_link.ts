@@ -210,9 +210,7 @@ export class PeerLink {
           const from = this.journal.length;
           appendChunk(this.journal, reply, limits);
           const to = Math.min(this.journal.length, options.maxViewerEvents);
-          if (from < to) {
-            viewer?.onEvents(this.process, sliceColumns(this.journal.columns(), from, to));
-          }
+          if (from < to) viewer?.onEvents(this.process, this.journal.columns(from, to));
           return;
         }
         case "view":
@@ -288,20 +286,6 @@ function checkDigest({ digest }: EndReply, processCount: number): void {
   if (!matchesGroup) throw new TypeError("In message end: the digest belongs to another group");
 }
 
-function sliceColumns(
-  { kind, sender, seq, time, at }: JournalColumns,
-  from: number,
-  to: number,
-): JournalSlice {
-  return {
-    kind: kind.subarray(from, to),
-    sender: sender.subarray(from, to),
-    seq: seq.subarray(from, to),
-    time: time.subarray(from, to),
-    at: at.subarray(from, to),
-  };
-}
-
 /** Receives a run's events as they happen. */
 export interface RunViewer {
   /** The maximum total number of streamed events; each process gets at least one. */
@@ -310,16 +294,8 @@ export interface RunViewer {
   readonly onJoined: (process: ProcessId, region: string | null, machine: string) => void;
   /** Called when a process has been restarted, before it joins. */
   readonly onRestarted: (process: ProcessId, previousProcess: ProcessId, member: Member) => void;
-  /** Called with a process's events since the last call. */
-  readonly onEvents: (process: ProcessId, events: JournalSlice) => void;
+  /** Called with a process's events since the last call. The arrays must not be retained. */
+  readonly onEvents: (process: ProcessId, events: JournalColumns) => void;
   /** Called when a process installs a view, after its preceding events. */
   readonly onView: (process: ProcessId, view: ViewRecord) => void;
 }
-
-/**
- * A slice of a process's journal columns; see `history/journal.ts`. The arrays share their memory
- * with the journal, and must not be retained.
- */
-export type JournalSlice = Readonly<
-  Pick<JournalColumns, "kind" | "sender" | "seq" | "time" | "at">
->;

@@ -6,8 +6,7 @@ import {
   type RunProgress,
   type RunSpec,
 } from "../../../src/compare/host/comparison.ts";
-import type { JournalSlice } from "../../../src/compare/host/peer_link.ts";
-import { Journal } from "../../../src/history/journal.ts";
+import { Journal, type JournalColumns } from "../../../src/history/journal.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
 import type { EndReply, StartRequest } from "../../../src/multicast/wire/control_messages.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
@@ -43,7 +42,7 @@ function makeViewer(processes: number, maxEvents: number) {
     onJoined: (process: number) => void joined.add(process),
     onRestarted() {},
     onView() {},
-    onEvents(process: number, { kind, sender, seq, time, at }: JournalSlice) {
+    onEvents(process: number, { kind, sender, seq, time, at }: JournalColumns) {
       assert.ok(joined.has(process));
       viewer.looks++;
       kind.forEach((each, i) => {
