@@ -7,6 +7,7 @@
  * is cut short.
  */
 
+import { addAbortListener } from "node:events";
 import { ORDER_TRAITS } from "../../base/order_traits.ts";
 import { findBottleneck } from "../../base/path_state.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
@@ -203,14 +204,12 @@ export class GroupRun {
 
   /** Runs to completion. */
   async run(): Promise<void> {
-    const { signal } = this.#observer;
     const abortRun = () => this.#abortController.abort();
     void this.#abortAtDeadline();
     const heartbeat = setInterval(() => {
       for (const link of this.links) link.sendHeartbeat();
     }, HEARTBEAT_MS);
-    signal.addEventListener("abort", abortRun);
-    if (signal.aborted) abortRun();
+    using _abort = addAbortListener(this.#observer.signal, abortRun);
     try {
       for (const slot of this.#slots) this.#startProcess(slot);
       if (this.#hasViewChanges) this.#admitRestarted().catch(this.#completion.reject);
@@ -220,7 +219,6 @@ export class GroupRun {
       this.#scheduleAbort(null);
       clearTimeout(this.#noQuorumTimer);
       clearInterval(heartbeat);
-      signal.removeEventListener("abort", abortRun);
       abortRun();
     }
     for (const link of this.links) link.send({ type: "release" });

@@ -3,6 +3,7 @@
  * tracks the progress, and receives the results.
  */
 
+import { addAbortListener } from "node:events";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
 import { Journal, type JournalColumns } from "../../history/journal.ts";
@@ -156,15 +157,13 @@ export class PeerLink {
     }
     this.send(startRequest);
     let silenceTimer: NodeJS.Timeout | undefined;
-    const requestFinish = () => {
+    using _abort = addAbortListener(abortSignal, () => {
       this.send({ type: "finish" });
       silenceTimer = setTimeout(() => {
         this.#failure ??= "does not answer";
         connection.close();
       }, FINISH_TIMEOUT_MS);
-    };
-    abortSignal.addEventListener("abort", requestFinish);
-    if (abortSignal.aborted) requestFinish();
+    });
     try {
       while (this.finalReport === null && this.#failure === null) {
         const message = await connection.receive();
@@ -174,7 +173,6 @@ export class PeerLink {
       }
     } finally {
       clearTimeout(silenceTimer);
-      abortSignal.removeEventListener("abort", requestFinish);
     }
   }
 

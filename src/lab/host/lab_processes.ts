@@ -1,5 +1,6 @@
 /** Starts and stops the child processes of a lab. */
 
+import { addAbortListener } from "node:events";
 import type { Millis } from "../../base/process.ts";
 import { extractErrorLine, findLine, readTail } from "./child_output.ts";
 import {
@@ -93,16 +94,12 @@ export class LabProcesses {
   /** Runs a process to completion with inherited output, and returns its exit code. */
   async runToCompletion(args: readonly string[], { signal, enter }: RunOptions): Promise<number> {
     const child = this.#spawn(args, "inherit");
-    const interrupt = () => {
+    using _abort = addAbortListener(signal, () => {
       interruptChild(child);
       void waitOrKill(child, DRAIN_TIMEOUT_MS);
-    };
+    });
     void enter?.then(() => writeText(child, "\n"));
-    signal.addEventListener("abort", interrupt);
-    if (signal.aborted) interrupt();
-    const { code } = await child.status;
-    signal.removeEventListener("abort", interrupt);
-    return code;
+    return (await child.status).code;
   }
 
   /** Stops all running processes gracefully. */

@@ -9,7 +9,6 @@ import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { pause } from "../../os/pause.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/check_run.ts";
@@ -85,8 +84,9 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   });
   using signals = catchSignals({ terminal });
   void waitForEndOfLabInput().then(() => signals.interrupt()); // Only happens under --grade.
-  using timeLimit = startTimeLimit(test.maxTimeMs);
-  const stop = AbortSignal.any([signals.stop, timeLimit.signal]);
+  const stop = test.maxTimeMs === undefined
+    ? signals.stop
+    : AbortSignal.any([signals.stop, AbortSignal.timeout(Math.ceil(test.maxTimeMs))]);
   const seedsText = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
   terminal.print(
     `Testing ${escapeControls(describeProgram(test))} with ${describeClaim(test)}: ` +
@@ -167,12 +167,6 @@ async function prepareTest(
     ? await import("./sockets/socket_driver.ts")
     : await import("./json_driver.ts");
   return await openDriver(test, options.jobs, terminal);
-}
-
-function startTimeLimit(ms: number | undefined): Disposable & { readonly signal: AbortSignal } {
-  const limit = new AbortController();
-  if (ms !== undefined) void pause(ms, limit.signal).then(() => limit.abort());
-  return { signal: limit.signal, [Symbol.dispose]: () => limit.abort() };
 }
 
 async function trySeeds(

@@ -5,7 +5,6 @@
  * run is then repeated, to show the user how reliably it fails.
  */
 
-import { pause } from "../../os/pause.ts";
 import { type CheckedRun, findInParallel, type Runner } from "./checked_run.ts";
 import { generateSmallerTests } from "./smaller_tests.ts";
 import { DEFAULTS, testArgs } from "./test_options.ts";
@@ -118,39 +117,27 @@ async function* search(
   jobs: number,
   stop: AbortSignal,
 ): AsyncGenerator<CheckedRun> {
-  const searchTimeout = new AbortController();
-  void pause(SEARCH_TIMEOUT_MS, AbortSignal.any([stop, searchTimeout.signal])).then(() =>
-    searchTimeout.abort()
-  );
+  const end = AbortSignal.any([stop, AbortSignal.timeout(SEARCH_TIMEOUT_MS)]);
   /**
    * The tests that passed, and the changes that produced them. Later steps try those changes last.
    */
   const passedTests = new Set<string>();
   const ineffectiveChanges = new Set<string>();
   const testKey = (test: SeededTest) => testArgs(test).join(" ");
-  try {
-    for (let run: CheckedRun | null = start;;) {
-      const tests: [string, SeededTest][] = [
-        ...generateSmallerTests(run.test, run.reason!.witness!),
-      ]
-        .filter(([, test]) => !passedTests.has(testKey(test)))
-        .sort(([a], [b]) => Number(ineffectiveChanges.has(a)) - Number(ineffectiveChanges.has(b)));
-      run = await findInParallel(
-        tests,
-        jobs,
-        searchTimeout.signal,
-        async ([change, test], stop) => {
-          const failure = await reproduceFailure(test, stop) && await reproduceFailure(test, stop);
-          if (failure !== null || stop.aborted) return failure;
-          passedTests.add(testKey(test));
-          ineffectiveChanges.add(change);
-          return null;
-        },
-      );
-      if (run === null) return;
-      yield run;
-    }
-  } finally {
-    searchTimeout.abort();
+  for (let run: CheckedRun | null = start;;) {
+    const tests: [string, SeededTest][] = [
+      ...generateSmallerTests(run.test, run.reason!.witness!),
+    ]
+      .filter(([, test]) => !passedTests.has(testKey(test)))
+      .sort(([a], [b]) => Number(ineffectiveChanges.has(a)) - Number(ineffectiveChanges.has(b)));
+    run = await findInParallel(tests, jobs, end, async ([change, test], stop) => {
+      const failure = await reproduceFailure(test, stop) && await reproduceFailure(test, stop);
+      if (failure !== null || stop.aborted) return failure;
+      passedTests.add(testKey(test));
+      ineffectiveChanges.add(change);
+      return null;
+    });
+    if (run === null) return;
+    yield run;
   }
 }

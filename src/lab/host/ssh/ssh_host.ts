@@ -7,6 +7,7 @@
  * `ControlPersist` isn't used, because its connection would outlive the lab.
  */
 
+import { addAbortListener } from "node:events";
 import type { Millis } from "../../../base/process.ts";
 import { OUTPUT_MARKER, skipPreamble } from "./preamble.ts";
 import { pause } from "../../../os/pause.ts";
@@ -90,17 +91,13 @@ export class SshHost {
     signal: AbortSignal,
   ): Promise<SshHost> {
     const host = new SshHost(name, socketId, options);
-    const onAbort = () => host.kill();
-    signal.addEventListener("abort", onAbort);
-    if (signal.aborted) onAbort();
+    using _abort = addAbortListener(signal, () => host.kill());
     try {
       host.#info = await host.#readHostInfo();
       return host;
     } catch (error) {
       host.kill();
       throw error;
-    } finally {
-      signal.removeEventListener("abort", onAbort);
     }
   }
 
