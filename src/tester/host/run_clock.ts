@@ -3,7 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 
 /** How often processes are inspected and progress is reported. */
-export const INSPECTION_INTERVAL_MS = 250;
+const INSPECTION_INTERVAL_MS = 250;
 
 /**
  * Measures the time since the start of a run, excluding periods in which mpcomm itself is suspended
@@ -15,7 +15,16 @@ export class RunClock {
   #origin = performance.now();
   #lastReading: Millis = 0;
 
-  /** Returns the current time. Must be called at least once per inspection. */
+  /** Calls `inspect` at regular intervals, until the result is disposed. */
+  scheduleInspections(inspect: () => void): Disposable {
+    const timer = setInterval(() => {
+      this.now(); // Otherwise an idle run would look like a stall.
+      inspect();
+    }, INSPECTION_INTERVAL_MS);
+    return { [Symbol.dispose]: () => clearInterval(timer) };
+  }
+
+  /** Returns the current time. */
   now(): Millis {
     const gapMs = performance.now() - this.#origin - this.#lastReading;
     const countedMs = this.isPaused ? 0 : Math.min(gapMs, 2 * INSPECTION_INTERVAL_MS);

@@ -1,5 +1,6 @@
 /** Executes a test run with real processes, in real time. */
 
+import { addAbortListener } from "node:events";
 import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
@@ -9,7 +10,7 @@ import { type Phase, TestRun, type TestRunSettings } from "../protocol/test_run.
 import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
 import type { NodeSandbox } from "./node_sandbox.ts";
 import { Reaper } from "./reaper.ts";
-import { INSPECTION_INTERVAL_MS, RunClock } from "./run_clock.ts";
+import { RunClock } from "./run_clock.ts";
 import { receivedRequest } from "./sandbox_plan.ts";
 import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
 
@@ -96,25 +97,17 @@ class TestRunHost {
   }
 
   async run(): Promise<RunResult | null> {
-    const { stop } = this.#hooks;
-    const onAbort = () => this.#finished.resolve();
-    let inspectionTimer: ReturnType<typeof setInterval> | undefined;
-    stop.addEventListener("abort", onAbort);
+    using _abort = addAbortListener(this.#hooks.stop, () => this.#finished.resolve());
     let record: RunRecord | null = null;
     try {
       await this.#openSandbox();
-      inspectionTimer = setInterval(() => {
-        this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
-        this.#reaper.requestUpdate();
-      }, INSPECTION_INTERVAL_MS);
+      using _inspections = this.#clock.scheduleInspections(() => this.#reaper.requestUpdate());
       this.#testRun.start();
       this.#step();
       await this.#finished.promise;
       if (this.#testRun.isOver) record = await this.#diagnose(this.#testRun.record);
     } finally {
-      this.#testRun.end(null, this.#now());
-      stop.removeEventListener("abort", onAbort);
-      clearInterval(inspectionTimer);
+      this.#testRun.end(null, this.#clock.now());
       this.#timer.stop();
       if (this.#sandbox !== null) {
         for (const process of this.#allProcesses) process.release();
@@ -125,7 +118,7 @@ class TestRunHost {
       await Promise.all(this.#allProcesses.map((process) => process.close()));
     }
     await this.#sandbox?.network.close(); // Throws if the switch has failed, which kills the nodes.
-    this.#transcript.close(this.#now());
+    this.#transcript.close(this.#clock.now());
     if (record === null) this.#hooks.onStopped?.(this.#partialRecord());
     return record && {
       record,
@@ -147,10 +140,6 @@ class TestRunHost {
     return loadStartedAt === null ? { ...record, plan: EMPTY_FAULT_PLAN } : record;
   }
 
-  #now(): Millis {
-    return this.#clock.now();
-  }
-
   #startNode(node: number): void {
     const program = { ...this.#program, wrapped: this.#sandbox?.command };
     const process = new NodeProcess(node, program, this.#reaper, this.#listener);
@@ -159,16 +148,16 @@ class TestRunHost {
 
   readonly #listener: NodeListener = {
     onMessages: (node, messages) => {
-      const now = this.#now();
+      const now = this.#clock.now();
       for (const message of messages) this.#testRun.handleMessage(node, message, now);
       this.#step();
     },
     onStderr: (node, bytes) => {
       this.#hooks.onStderr?.(node, bytes);
-      this.#transcript.addStderr(node, bytes, this.#now());
+      this.#transcript.addStderr(node, bytes, this.#clock.now());
     },
     onNodeError: (nodeError: NodeError) => {
-      this.#testRun.end(nodeError, this.#now());
+      this.#testRun.end(nodeError, this.#clock.now());
       this.#finished.resolve();
     },
     onFailure: (error) => this.#finished.reject(error),
@@ -176,19 +165,19 @@ class TestRunHost {
 
   /** Runs the work that is due, then flushes each node's buffered input with a single write. */
   #step(): void {
-    this.#testRun.tick(this.#now());
+    this.#testRun.tick(this.#clock.now());
     const unflushed = this.#unflushed;
     this.#unflushed = [];
     if (this.#testRun.isOver) return this.#finished.resolve();
     for (const process of unflushed) process.flush();
-    this.#timer.set(this.#testRun.deadline, this.#now());
+    this.#timer.set(this.#testRun.deadline, this.#clock.now());
   }
 
   #inspect(): void {
     this.#clock.isPaused = this.#sandbox !== null && this.#reaper.isCompilingGo;
     this.#step(); // Advance the record's time, even if nothing happens.
     if (this.#testRun.isOver) return;
-    for (const process of this.#nodes) process.inspect(this.#now());
+    for (const process of this.#nodes) process.inspect(this.#clock.now());
     this.#hooks.onProgress?.(this.#testRun.phase, this.#testRun.record);
   }
 

@@ -1,6 +1,7 @@
 /** Executes a run of socket programs with real processes, on a virtual network. */
 
 import type { Buffer } from "node:buffer";
+import { addAbortListener } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { indicesWhere } from "../../../base/indices.ts";
@@ -16,7 +17,7 @@ import type { NetworkRequest, Step } from "../../protocol/sockets/script.ts";
 import type { HostLog, HostRecord, SocketRunRecord } from "../../protocol/sockets/socket_record.ts";
 import { type EntryCount, type RunRules, SocketRun } from "../../protocol/sockets/socket_run.ts";
 import { Reaper } from "../reaper.ts";
-import { INSPECTION_INTERVAL_MS, RunClock } from "../run_clock.ts";
+import { RunClock } from "../run_clock.ts";
 import { planSandbox, receivedRequest } from "../sandbox_plan.ts";
 import type { RunHooks, RunResult } from "../test_run_host.ts";
 import { Transcript } from "../transcript.ts";
@@ -156,22 +157,15 @@ class SocketRunHost {
   }
 
   async run(): Promise<Omit<SocketRunResult, "notes" | "absentFiles"> | null> {
-    const { stop } = this.#hooks;
     const { reaper, network } = this.#resources;
-    const onAbort = (): void => this.#finished.resolve();
-    const inspectionTimer = setInterval(() => {
-      this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
-      reaper.requestUpdate();
-    }, INSPECTION_INTERVAL_MS);
-    stop.addEventListener("abort", onAbort);
+    using _abort = addAbortListener(this.#hooks.stop, () => this.#finished.resolve());
     void network.failed.then(this.#finished.reject);
     let networkRecord: NetworkRecord;
     try {
+      using _inspections = this.#clock.scheduleInspections(() => reaper.requestUpdate());
       this.#step();
       await this.#finished.promise;
     } finally {
-      stop.removeEventListener("abort", onAbort);
-      clearInterval(inspectionTimer);
       networkRecord = await this.#close();
     }
     return this.#run.ending === null ? null : this.#result(networkRecord);
