@@ -2,7 +2,6 @@
 
 import { join } from "node:path";
 import { describeFileError } from "../../os/files.ts";
-import { nodeName } from "../protocol/messages.ts";
 
 /** Keeps a node that prints in an endless loop from filling the disk. */
 export const MAX_LOG_BYTES = 256 * 2 ** 20;
@@ -26,18 +25,15 @@ export class NodeLogs implements Disposable {
   readonly #listener: NodeLogListener;
   readonly #maxBytes: number;
 
-  /** Creates the folder, and an empty log for each node. `nodes` is a count, or names. */
+  /** Creates the folder, and an empty log for each node. */
   constructor(
     folder: string,
-    nodes: number | readonly string[],
+    names: readonly string[],
     listener: NodeLogListener,
     maxBytes = MAX_LOG_BYTES,
   ) {
     this.#listener = listener;
     this.#maxBytes = maxBytes;
-    const names = typeof nodes === "number"
-      ? Array.from({ length: nodes }, (_, node) => nodeName(node))
-      : nodes;
     for (const name of names) {
       const log: Log = { path: join(folder, `${name}.log`), file: null, sizeBytes: 0 };
       this.#logs.push(log);

@@ -72,7 +72,7 @@ export class Transcript {
         tail: new Uint8Array(),
       }
     ));
-    stderr.tail = appendTail(stderr.tail, bytes);
+    stderr.tail = Buffer.concat([stderr.tail, bytes]).subarray(-TAIL_BYTES);
     this.#scanForException(node, bytes);
     if (this.observe === null) return;
     const hasRoom = (stderr.byteCount += bytes.length) <= MAX_STDERR_BYTES &&
@@ -151,14 +151,4 @@ export class Transcript {
 function excerptLines(text: string): string[] {
   const lines = text.split("\n").map((line) => line.trimEnd()).filter(Boolean);
   return lines.length > MAX_EXCERPT_LINES ? shortenStackTraces(lines) : lines;
-}
-
-/** Returns the last `TAIL_BYTES` of the concatenation of two arrays. */
-function appendTail(oldTail: Uint8Array, bytes: Uint8Array): Uint8Array {
-  const newBytes = bytes.subarray(Math.max(0, bytes.length - TAIL_BYTES));
-  const retained = oldTail.subarray(Math.max(0, oldTail.length + newBytes.length - TAIL_BYTES));
-  const tail = new Uint8Array(retained.length + newBytes.length);
-  tail.set(retained);
-  tail.set(newBytes, retained.length);
-  return tail;
 }

@@ -147,7 +147,7 @@ testWith("a Unix-only command")("a log ends at its size limit, and says so once"
   using folder = new TemporaryFolder();
   const truncated: string[] = [];
   const listener = { onTruncated: (path) => truncated.push(path), onError: assert.fail };
-  using logs = new NodeLogs(`${folder}`, 1, listener, 5);
+  using logs = new NodeLogs(`${folder}`, ["n0"], listener, 5);
   for (let i = 0; i < 3; i++) logs.append(0, new TextEncoder().encode("abc"));
   assert.deepEqual(truncated, [`${folder}/n0.log`]);
   assert.equal(Deno.readTextFileSync(truncated[0]!), "abcab");

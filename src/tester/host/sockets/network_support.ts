@@ -2,6 +2,7 @@
 
 import { isAbsolute } from "node:path";
 import { CommandError, DEFAULT_PATH, findCommand } from "../../../os/find_command.ts";
+import { tryToRead } from "../../../os/open_files.ts";
 
 /** Paths of executables. A program's own PATH may not contain them. */
 export interface NetworkTools {
@@ -95,9 +96,5 @@ function unsupported(cause: string, advice: string): Error {
 }
 
 function readSetting(path: string): string | null {
-  try {
-    return Deno.readTextFileSync(path).trim();
-  } catch {
-    return null;
-  }
+  return tryToRead(() => Deno.readTextFileSync(path).trim());
 }

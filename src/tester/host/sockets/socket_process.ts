@@ -74,10 +74,8 @@ const MAX_OUTPUT_BYTES = 256 * 2 ** 20;
 /** A longer log is counted less often, so that counting takes a bounded share of the time. */
 const COUNTED_BYTES_PER_MS = 4096;
 
-/** How much of the end of stdout is kept to explain an error. */
-const STDOUT_TAIL_BYTES = 200;
-/** How much of the end of stderr is searched for an error of the set-up. */
-const STDERR_TAIL_BYTES = 32 * 1024;
+/** How much of each stream's end is kept: to quote stdout, and to search stderr for an error. */
+const TAIL_BYTES = { stdout: 200, stderr: 32 * 1024 } as const;
 
 export class SocketProcess {
   readonly #instance: Instance;
@@ -88,13 +86,12 @@ export class SocketProcess {
   readonly #log: ProgramLog | null;
   /** Stdout and stderr together, if the script checks them. */
   readonly #output: StreamLog | null;
-  /** The end of each stream, where the ready text may have begun. */
   readonly #tails: Record<OutputStream, Buffer> = { stdout: Buffer.of(), stderr: Buffer.of() };
+  /** The end of each stream, where the ready text may have begun. */
+  readonly #overlaps: Record<OutputStream, Buffer> = { stdout: Buffer.of(), stderr: Buffer.of() };
   readonly #spawnedAt = new Date();
   #state: "launching" | "running" | "ended" = "launching";
   #launchErrors = "";
-  #stdoutTail: Buffer = Buffer.of();
-  #stderrTail: Buffer = Buffer.of();
   #packetCount = 0;
   #isReady = false;
   #outputBytes = 0;
@@ -137,11 +134,11 @@ export class SocketProcess {
 
   /** The end of stdout, which may be a prompt without a line break. */
   get stdoutTail(): string {
-    return this.#stdoutTail.toString().trim();
+    return this.#tails.stdout.toString().trim();
   }
 
   get stderrTail(): string {
-    return this.#stderrTail.toString();
+    return this.#tails.stderr.toString();
   }
 
   isPortOpen(port: number): boolean {
@@ -243,11 +240,7 @@ export class SocketProcess {
     }
     this.#listener.onOutput(stream, bytes);
     this.#output?.append(bytes, this.#context.now());
-    if (stream === "stdout") {
-      this.#stdoutTail = Buffer.concat([this.#stdoutTail, bytes]).subarray(-STDOUT_TAIL_BYTES);
-    } else {
-      this.#stderrTail = Buffer.concat([this.#stderrTail, bytes]).subarray(-STDERR_TAIL_BYTES);
-    }
+    this.#tails[stream] = Buffer.concat([this.#tails[stream], bytes]).subarray(-TAIL_BYTES[stream]);
     if (this.#log instanceof StreamLog && this.#instance.log?.kind === stream) {
       this.#log.append(bytes, this.#context.now());
       this.#checkLogGrowth();
@@ -258,8 +251,8 @@ export class SocketProcess {
   #checkReadyText(stream: OutputStream, bytes: Buffer): void {
     const { ready } = this.#instance;
     if (this.#isReady || ready.kind !== "text") return;
-    const output = Buffer.concat([this.#tails[stream], bytes]);
-    this.#tails[stream] = output.subarray(-Buffer.byteLength(ready.text));
+    const output = Buffer.concat([this.#overlaps[stream], bytes]);
+    this.#overlaps[stream] = output.subarray(-Buffer.byteLength(ready.text));
     this.#isReady = output.includes(ready.text);
     if (this.#isReady) this.#listener.onReady();
   }
