@@ -12,9 +12,8 @@ import type { Operation } from "../history/operation.ts";
 import type { Conflict } from "./conflict.ts";
 import {
   describeEarlierOperation,
-  describeOperation,
+  describeTimedOperation,
   formatClient,
-  formatInterval,
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
@@ -50,8 +49,7 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
     if (sum >= lowerBound && sum <= upperBound) continue;
     const { operation } = read;
     if (Number.isNaN(sum)) {
-      const sentence =
-        `${describeOperation(operation)} ${formatInterval(operation)}, but no client wrote a ` +
+      const sentence = `${describeTimedOperation(operation)}, but no client wrote a ` +
         "value there: clients only added to it";
       return { sentence, operations: [operation] };
     }
@@ -67,7 +65,7 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
       ? relevantAdds.slice(-MAX_EXAMPLES)
       : relevantAdds;
     return {
-      sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${
+      sentence: `${describeTimedOperation(operation)}, but ${
         isTooLow
           ? describeTooLow(relevantAdds, lowerBound, operation)
           : describeTooHigh(relevantAdds, upperBound, operation)
@@ -133,9 +131,9 @@ function findDecrease(reads: readonly Step[], { values }: KeyHistory): Conflict 
       ? describeEarlierOperation(earlier)
       : `${describeEarlierOperation(earlier)} and got ${sumOf(highestRead)}`;
     return {
-      sentence: `${describeOperation(operation)} ${
-        formatInterval(operation)
-      }, but ${earlierText} by ${formatTime(earlier.end)}`,
+      sentence: `${describeTimedOperation(operation)}, but ${earlierText} by ${
+        formatTime(earlier.end)
+      }`,
       operations: [earlier, operation],
     };
   }
@@ -148,9 +146,9 @@ function findDecrease(reads: readonly Step[], { values }: KeyHistory): Conflict 
     const one = duplicate.operation;
     const other = read.operation;
     return {
-      sentence: `${describeOperation(one)} ${formatInterval(one)}, and ${
-        describeOperation(other)
-      } ${formatInterval(other)}: one of them was lost`,
+      sentence: `${describeTimedOperation(one)}, and ${
+        describeTimedOperation(other)
+      }: one of them was lost`,
       operations: [one, other],
     };
   }

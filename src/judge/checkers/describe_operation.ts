@@ -38,10 +38,15 @@ export function formatTime(time: number): string {
 }
 
 /** Returns "from 12.01 to 12.012", or "from 12.01 on" for an operation without a response. */
-export function formatInterval({ op, start, end }: Operation): string {
+function formatInterval({ op, start, end }: Operation): string {
   if (op === "txn" && start === end) return `at ${formatTime(end)}`; // As without an invocation.
   const from = `from ${formatTime(start)}`;
   return end === Infinity ? `${from} on` : `${from} to ${formatTime(end)}`;
+}
+
+/** Describes an operation with its time: "c2 read x = 1 from 5 to 6". */
+export function describeTimedOperation(operation: Operation): string {
+  return `${describeOperation(operation)} ${formatInterval(operation)}`;
 }
 
 /** Describes an operation without its time: "c2 read x = 1". */

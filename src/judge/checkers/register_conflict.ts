@@ -15,9 +15,8 @@ import type { Operation } from "../history/operation.ts";
 import type { Conflict } from "./conflict.ts";
 import {
   describeEarlierOperation,
-  describeOperation,
+  describeTimedOperation,
   formatClient,
-  formatInterval,
   formatKey,
   formatTime,
   formatValue,
@@ -167,7 +166,7 @@ function explainStaleRead(
     ? `deleted ${formatKey(operation.key)}`
     : `wrote ${formatValue(observed)}`;
   return {
-    sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ` +
+    sentence: `${describeTimedOperation(operation)}, but ` +
       `${describeEarlierOperation(lastStep.operation)} by ${formatTime(lastStep.end)}, ` +
       `and nobody ${restoringAction} ${period}`,
     operations: [...writer ? [writer] : [], lastStep.operation, operation],
@@ -199,7 +198,7 @@ function explainUnwrittenRead(
     : `${formatClient(relatedWrite.client)} wrote ${valueText} as a ${typeof relatedWrite
       .value}, not as a ${typeof observed}`;
   return {
-    sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${reason}`,
+    sentence: `${describeTimedOperation(operation)}, but ${reason}`,
     operations: [...relatedWrite === undefined ? [] : [relatedWrite], operation]
       .sort((one, another) => one.start - another.start),
   };

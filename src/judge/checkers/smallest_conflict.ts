@@ -12,7 +12,7 @@
 import { plural } from "../../base/plural.ts";
 import { isAnswered, isWrite, keysOf, type Operation } from "../history/operation.ts";
 import { type Conflict, contradicts, since, withoutResult } from "./conflict.ts";
-import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
+import { describeOperation, describeTimedOperation, formatValue } from "./describe_operation.ts";
 import { describeState } from "./describe_state.ts";
 import { findLongestOrder, type LongestOrder } from "./longest_order.ts";
 import type { Budget } from "./search.ts";
@@ -63,7 +63,9 @@ export function findSmallestConflict(
   if (local !== null) return local;
   const longest = findLongestOrder(subhistory, budget, windowOrder?.blocked.end);
   return explainIfSmall(subhistory, longest) ?? explainByState(subhistory, longest, budget) ?? {
-    sentence: `no order explains all results up to this one: ${describe(longest.blocked)}`,
+    sentence: `no order explains all results up to this one: ${
+      describeTimedOperation(longest.blocked)
+    }`,
     operations: [longest.blocked],
     selfContained: false,
   };
@@ -192,15 +194,11 @@ function explainSources({ operations }: Subhistory, conflict: readonly Operation
 }
 
 function listResults(operations: readonly Operation[]): string {
-  const parts = operations.slice(-MAX_LISTED_OPERATIONS).map(describe);
+  const parts = operations.slice(-MAX_LISTED_OPERATIONS).map(describeTimedOperation);
   if (parts.length === 1) return `no order of the writes explains that ${parts[0]}`;
   const omittedCount = operations.length - parts.length;
   if (omittedCount > 0) parts.unshift(plural(omittedCount, "other operation"));
   return `no order explains all of these results: ${parts.join("; ")}`;
-}
-
-function describe(operation: Operation): string {
-  return `${describeOperation(operation)} ${formatInterval(operation)}`;
 }
 
 function byStartTime(one: Operation, other: Operation): number {

@@ -1,6 +1,6 @@
 /** Chooses the operations that a report draws, and finds their order. */
 
-import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
+import { describeTimedOperation, formatValue } from "./describe_operation.ts";
 import { describeState, describeValue } from "./describe_state.ts";
 import { type Judgement, storeOptions } from "./judgement.ts";
 import { explanationBudget, type Violation } from "./linearizability.ts";
@@ -137,7 +137,7 @@ function toTimelineOperation(operation: Operation): TimelineOperation {
   return {
     client,
     label: formatLabel(operation),
-    description: `${describeOperation(operation)} ${formatInterval(operation)}`,
+    description: describeTimedOperation(operation),
     // The start of an operation on a truncated line may be unknown.
     start: Math.max(start, -Number.MAX_VALUE),
     end: end < Infinity ? end : null,

@@ -5,7 +5,7 @@ import { plural } from "../../base/plural.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { formatTable } from "../../text/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { describeOperation, formatInterval, formatValue } from "../checkers/describe_operation.ts";
+import { describeTimedOperation, formatValue } from "../checkers/describe_operation.ts";
 import type { Judgement } from "../checkers/judgement.ts";
 import { type Explanation, formatExplanation } from "../checkers/smallest_conflict.ts";
 import type { History } from "../history/history.ts";
@@ -130,7 +130,7 @@ function listExplanations({ isolation, violations, violatedKeys }: Judgement): s
     return violations.flatMap((anomaly) => [
       formatExplanation(anomaly),
       ...anomaly.operations.map((transaction, i) =>
-        `T${i + 1}: ${describeOperation(transaction)} ${formatInterval(transaction)}.`
+        `T${i + 1}: ${describeTimedOperation(transaction)}.`
       ),
     ]);
   }
