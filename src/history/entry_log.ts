@@ -6,7 +6,7 @@
 import { formatInteger } from "../base/plural.ts";
 import type { EntryFields, EntryPattern } from "../base/entry_pattern.ts";
 import { decodeWhole, INVALID_BYTES, NOT_UTF_8 } from "../base/undecodable.ts";
-import { MAX_LINE_LENGTH, MAX_PROBLEMS, type Problem } from "./json_lines.ts";
+import { MAX_LINE_LENGTH, type Problem, ProblemList } from "./json_lines.ts";
 import { isTruncatedRecord } from "./line_fields.ts";
 import { scanList } from "./list_elements.ts";
 
@@ -117,18 +117,17 @@ function scanLines(
 }
 
 /** Applies the pattern and the limits to the entries of one log. */
-class EntryCollector implements EntryLog {
+class EntryCollector extends ProblemList<Omit<Problem, "file">> implements EntryLog {
   readonly name: string;
   readonly isPrefix: boolean;
   readonly pattern: EntryPattern | undefined;
   readonly entries: Entry[] = [];
-  readonly problems: Omit<Problem, "file">[] = [];
   explainsGaps = false;
   identifiesMessages: boolean;
   unmatchedCount = 0;
-  problemCount = 0;
 
   constructor(name: string, { pattern, isPrefix = false }: EntryOptions) {
+    super();
     this.name = name;
     this.isPrefix = isPrefix;
     this.pattern = pattern;
@@ -149,6 +148,6 @@ class EntryCollector implements EntryLog {
   }
 
   report(line: number, reason: string): void {
-    if (this.problemCount++ < MAX_PROBLEMS) this.problems.push({ line, reason });
+    this.addProblem({ line, reason });
   }
 }

@@ -34,6 +34,16 @@ export interface Problem {
   readonly reason: string;
 }
 
+/** Keeps the first problems, and counts all. */
+export class ProblemList<Item = Problem> {
+  readonly problems: Item[] = [];
+  problemCount = 0;
+
+  addProblem(problem: Item): void {
+    if (this.problemCount++ < MAX_PROBLEMS) this.problems.push(problem);
+  }
+}
+
 /**
  * Formats the events from `start` up to but excluding `end`, in chunks of many lines. `views` are
  * interleaved with the events; each view must have been installed after the first event and no
@@ -90,17 +100,10 @@ export interface LineBatch {
  * break. A leading byte order mark is dropped.
  */
 export async function* readLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<LineBatch> {
-  const decoder = new ValidatingDecoder();
   let partialLine = "";
   let isOverlong = false;
-  let endsInCr = false;
-  for await (const chunk of bytes) {
-    const decoded = decoder.decode(chunk);
-    if (decoded === "") continue;
-    // A chunk may end between the two characters of a CRLF.
-    const text = partialLine + (endsInCr && decoded.startsWith("\n") ? decoded.slice(1) : decoded);
-    endsInCr = decoded.endsWith("\r");
-    const lines: (string | null)[] = text.split(text.includes("\r") ? /\r\n?|\n/ : "\n");
+  for await (const text of decodeWithLineFeeds(bytes)) {
+    const lines: (string | null)[] = (partialLine + text).split("\n");
     partialLine = lines.pop()!;
     for (let i = 0; i < lines.length; i++) {
       if (isOverlong || lines[i]!.length > MAX_LINE_LENGTH) lines[i] = null;
@@ -112,8 +115,23 @@ export async function* readLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerat
     }
     if (lines.length > 0) yield { lines, isTerminated: true };
   }
-  partialLine += decoder.decode();
   if (isOverlong || partialLine !== "") {
     yield { lines: [isOverlong ? null : partialLine], isTerminated: false };
   }
+}
+
+/** Decodes UTF-8, and replaces CRLF and CR by LF. */
+export async function* decodeWithLineFeeds(
+  bytes: AsyncIterable<Uint8Array>,
+): AsyncGenerator<string> {
+  const decoder = new ValidatingDecoder();
+  let endsInCr = false;
+  for await (const chunk of bytes) {
+    const text = decoder.decode(chunk);
+    if (text === "") continue;
+    // A chunk may end between the two characters of a CRLF.
+    yield (endsInCr && text.startsWith("\n") ? text.slice(1) : text).replace(/\r\n?/g, "\n");
+    endsInCr = text.endsWith("\r");
+  }
+  yield decoder.decode();
 }

@@ -16,6 +16,17 @@ export function parseObject(text: string): JsonObject {
   return value;
 }
 
+/** Returns the message of the action's SyntaxError, or null if it succeeds. */
+export function catchSyntaxError(action: () => void): string | null {
+  try {
+    action();
+    return null;
+  } catch (error) {
+    if (error instanceof SyntaxError) return error.message;
+    throw error;
+  }
+}
+
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -15,9 +15,10 @@
  * ```
  */
 
+import { truncate } from "../base/json_text.ts";
 import { MAX_LOGGED_PROCESSES, type Millis, type ProcessId } from "../base/process.ts";
 import { DELIVER, EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
-import { MAX_PROBLEMS, type Problem, readLines } from "./json_lines.ts";
+import { type Problem, ProblemList, readLines } from "./json_lines.ts";
 import { isIntegerIn, isTime, type JsonObject } from "./json_values.ts";
 import { isTruncatedRecord, LineParser } from "./line_fields.ts";
 import { detectPairLayout, type PairList, parsePairList } from "./pair_list.ts";
@@ -126,12 +127,8 @@ export async function parseLog(
   owner: string,
 ): Promise<ParsedLog> {
   const parser = new LogParser(numbering, owner);
-  const problems: Problem[] = [];
-  let unreadableCount = 0;
-  const report: ReportProblem = (line, reason) => {
-    unreadableCount++;
-    if (problems.length < MAX_PROBLEMS) problems.push({ file, line, reason });
-  };
+  const list = new ProblemList();
+  const report: ReportProblem = (line, reason) => list.addProblem({ file, line, reason });
   const { head, chunks } = await peek(bytes, HEAD_BYTES);
   const pairLayout = detectPairLayout(new TextDecoder().decode(head));
   if (pairLayout === null) await parseLines(chunks, parser, report);
@@ -139,8 +136,8 @@ export async function parseLog(
   const { ignoredKindCounts, isAnonymous, isMixed } = parser;
   return {
     parts: parser.parts(),
-    problems,
-    unreadableCount,
+    problems: list.problems,
+    unreadableCount: list.problemCount,
     isAnonymous,
     isMixed,
     ignoredKindCounts,
@@ -467,9 +464,6 @@ const MAX_QUOTED_LENGTH = 40;
 
 /** Formats a value from a file for an error message: truncated, and without control characters. */
 function formatValue(value: unknown): string {
-  const text = (typeof value === "number" ? String(value) : JSON.stringify(value)).replaceAll(
-    /[^\x20-\x7e]/g,
-    "?",
-  );
-  return text.length > MAX_QUOTED_LENGTH ? text.slice(0, MAX_QUOTED_LENGTH - 3) + "..." : text;
+  const text = typeof value === "number" ? String(value) : JSON.stringify(value);
+  return truncate(text.replaceAll(/[^\x20-\x7e]/g, "?"), MAX_QUOTED_LENGTH);
 }

@@ -12,14 +12,18 @@
  */
 
 import { briefJson } from "../../base/json_text.ts";
-import { checkDecoded, ValidatingDecoder } from "../../base/undecodable.ts";
+import { checkDecoded } from "../../base/undecodable.ts";
 import { findDuplicateKey } from "../../history/duplicate_key.ts";
-import { readLines } from "../../history/json_lines.ts";
-import { isObject, type JsonObject, parseObject } from "../../history/json_values.ts";
+import { decodeWithLineFeeds, ProblemList, readLines } from "../../history/json_lines.ts";
+import {
+  catchSyntaxError,
+  isObject,
+  type JsonObject,
+  parseObject,
+} from "../../history/json_values.ts";
 import { parseEdn } from "./edn.ts";
 import type { JepsenFormat } from "./history_format.ts";
 import { type Call, CallMatcher, isTransaction } from "./jepsen_calls.ts";
-import { ProblemList } from "./problem_list.ts";
 import { FormScanner, RecordSplitter } from "./record_splitter.ts";
 
 const EVENT_TYPES: readonly unknown[] = ["invoke", "ok", "fail", "info"];
@@ -186,30 +190,4 @@ function toName(value: unknown, field: string): string {
   if (typeof value === "string") return value.startsWith(":") ? value.slice(1) : value;
   const problem = value === undefined ? "is missing" : `is ${briefJson(value, 40)}, not a name`;
   throw new SyntaxError(`The event's ${field} ${problem}`);
-}
-
-/** Returns the message of the action's SyntaxError, or null if it succeeds. */
-export function catchSyntaxError(action: () => void): string | null {
-  try {
-    action();
-    return null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return error.message;
-    throw error;
-  }
-}
-
-/** Decodes UTF-8, and replaces CRLF and CR by LF. */
-export async function* decodeWithLineFeeds(
-  bytes: AsyncIterable<Uint8Array>,
-): AsyncGenerator<string> {
-  const decoder = new ValidatingDecoder();
-  let endsInCr = false;
-  for await (const chunk of bytes) {
-    const text = decoder.decode(chunk);
-    if (text === "") continue;
-    yield (endsInCr && text.startsWith("\n") ? text.slice(1) : text).replace(/\r\n?/g, "\n");
-    endsInCr = text.endsWith("\r");
-  }
-  yield decoder.decode();
 }

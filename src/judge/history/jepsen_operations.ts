@@ -1,10 +1,10 @@
 /** Converts the calls of a Jepsen history into operations. */
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
+import type { ProblemList } from "../../history/json_lines.ts";
+import { catchSyntaxError } from "../../history/json_values.ts";
 import type { Call } from "./jepsen_calls.ts";
-import { catchSyntaxError } from "./jepsen_events.ts";
 import { type Operation, type OperationKind, UNKNOWN_CLIENT } from "./operation.ts";
-import type { ProblemList } from "./problem_list.ts";
 import type { MicroOp } from "./transaction.ts";
 import { isAmount, isExact, MAX_AMOUNT, toJepsenSteps, withoutResults } from "./values.ts";
 

@@ -12,9 +12,10 @@
  * Then its last request is known even if it is killed.
  */
 
+import { truncate } from "../../base/json_text.ts";
 import { findDuplicateKey } from "../../history/duplicate_key.ts";
-import { type Problem, readLines } from "../../history/json_lines.ts";
-import type { JsonObject } from "../../history/json_values.ts";
+import { type Problem, ProblemList, readLines } from "../../history/json_lines.ts";
+import { catchSyntaxError, type JsonObject } from "../../history/json_values.ts";
 import { isTruncatedRecord, parseCompleteFields, parseRecord } from "../../history/line_fields.ts";
 import {
   CONDITIONAL_KINDS,
@@ -23,7 +24,6 @@ import {
   type OperationKind,
   stepsOf,
 } from "./operation.ts";
-import { ProblemList } from "./problem_list.ts";
 import { isAmount, isExact, MAX_AMOUNT, toMicroOps } from "./values.ts";
 
 /** Placeholder values for the fields that are missing from a truncated line. */
@@ -75,13 +75,11 @@ export class OperationReader extends ProblemList {
    */
   #readLine(text: string | null, file: string, line: number): string | null {
     if (text === null) return "Line too long: put each operation on its own line";
-    try {
+    return catchSyntaxError(() => {
       const fields = parseRecord(text, "operation");
-      const duplicateKey = findDuplicateKey(text, fields);
-      if (duplicateKey !== null) {
-        return `${
-          JSON.stringify(duplicateKey.slice(0, MAX_QUOTED_LENGTH))
-        } occurs twice: write it once`;
+      const key = findDuplicateKey(text, fields)?.slice(0, MAX_QUOTED_LENGTH);
+      if (key !== undefined) {
+        throw new SyntaxError(`${JSON.stringify(key)} occurs twice: write it once`);
       }
       const operation = toOperation(fields);
       this.#add(operation);
@@ -91,11 +89,7 @@ export class OperationReader extends ProblemList {
           `"${resultField}" is an answer, but there is no "end": add it, or remove "${resultField}"`;
         this.#resultsWithoutEnd.set(this.operations.length - 1, { file, line, reason });
       }
-      return null;
-    } catch (error) {
-      if (!(error instanceof SyntaxError)) throw error;
-      return error.message;
-    }
+    });
   }
 
   #add(operation: Operation): void {
@@ -272,8 +266,5 @@ function throwFieldError(name: string, fields: JsonObject, problem: string): nev
   if (value === undefined) throw new SyntaxError(`"${name}" is missing`);
   const isObject = typeof value === "object" && value !== null;
   const text = !isObject ? JSON.stringify(value) : Array.isArray(value) ? "a list" : "an object";
-  const excerpt = text.length > MAX_QUOTED_LENGTH
-    ? `${text.slice(0, MAX_QUOTED_LENGTH - 3)}...`
-    : text;
-  throw new SyntaxError(`"${name}" is ${excerpt}, ${problem}`);
+  throw new SyntaxError(`"${name}" is ${truncate(text, MAX_QUOTED_LENGTH)}, ${problem}`);
 }

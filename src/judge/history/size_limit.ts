@@ -1,8 +1,8 @@
 /** The limits on a history's size, which keep it within the runtime's heap. */
 
-import { readLines } from "../../history/json_lines.ts";
+import { decodeWithLineFeeds, readLines } from "../../history/json_lines.ts";
+import { catchSyntaxError } from "../../history/json_values.ts";
 import type { HistoryFormat } from "./history_format.ts";
-import { catchSyntaxError, decodeWithLineFeeds } from "./jepsen_events.ts";
 import { RecordSplitter } from "./record_splitter.ts";
 
 /** After decompression. */
