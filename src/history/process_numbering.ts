@@ -3,6 +3,7 @@
  * stay columns of numbers.
  */
 
+import { formatInteger } from "../base/plural.ts";
 import { MAX_LOGGED_PROCESSES } from "../base/process.ts";
 import { isIntegerIn } from "./json_values.ts";
 
@@ -12,9 +13,7 @@ export type ProcessKey = number | string;
 /** Returns the error for logs that mention more than {@linkcode MAX_LOGGED_PROCESSES} processes. */
 export function tooManyProcessesError(): Error {
   return new Error(
-    `more than ${
-      MAX_LOGGED_PROCESSES.toLocaleString("en-US")
-    } processes are mentioned, which is the ` +
+    `more than ${formatInteger(MAX_LOGGED_PROCESSES)} processes are mentioned, which is the ` +
       'limit: do "process" and "sender" name processes?',
   );
 }

@@ -1,5 +1,6 @@
 /** Describes operations in plain English, for the explanations of violations. */
 
+import { formatList } from "../../base/plural.ts";
 import { type Operation, stepsOf } from "../history/operation.ts";
 
 const MAX_VALUE_LENGTH = 40;
@@ -100,8 +101,7 @@ function describeSteps(transaction: Operation): string {
     return `${verb} ${formatKey(key)}${isUnknown ? "" : ` = ${formatValue(value)}`}`;
   });
   if (steps.length > parts.length) parts.push(`${steps.length - parts.length} more`);
-  const last = parts.pop() ?? "did nothing";
-  return parts.length === 0 ? last : `${parts.join(", ")} and ${last}`;
+  return formatList(parts) || "did nothing";
 }
 
 /** Describes an earlier operation, without its key: "c1 had written 2". */

@@ -168,11 +168,8 @@ class LinearizationSearch {
     const classify = ({ kind, expectedValue, newValue, amount, operation }: Step) => {
       const change = kind === APPEND ? operation.value : amount;
       const key = `${kind} ${expectedValue} ${newValue} ${change}`;
-      let stepClass = classes.get(key);
-      if (stepClass === undefined) {
-        classes.set(key, stepClass = classes.size);
-        this.#unanswered.push(null);
-      }
+      const stepClass = classes.getOrInsert(key, classes.size);
+      if (stepClass === this.#unanswered.length) this.#unanswered.push(null);
       return stepClass;
     };
     answered.forEach((step, i) => {

@@ -89,12 +89,8 @@ export class ValueTable {
   }
 
   #getOrAddId<Key>(ids: Map<Key, number>, key: Key, value: unknown): number {
-    let id = ids.get(key);
-    if (id === undefined) {
-      id = this.#values.length;
-      ids.set(key, id);
-      this.#values.push(value);
-    }
+    const id = ids.getOrInsert(key, this.#values.length);
+    if (id === this.#values.length) this.#values.push(value);
     return id;
   }
 }

@@ -1,26 +1,22 @@
 /** The result of checking a history by one model. */
 
-import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import type { History } from "../history/history.ts";
 import type { Operation } from "../history/operation.ts";
 import type { IsolationLevel } from "./isolation/levels.ts";
-import type { Violation } from "./linearizability.ts";
+import type { LinearizabilityVerdict, Violation } from "./linearizability.ts";
 import type { Model } from "./models.ts";
 
-export interface Verdict {
+export interface Verdict extends LinearizabilityVerdict {
   /** Null if no model fits the history. */
   readonly model: Model | null;
   /** The level that was checked, or null for linearizability. */
   readonly isolation: IsolationLevel | null;
   /** The operations as the model interprets them. */
   readonly operations: readonly Operation[];
-  readonly outcome: Outcome;
   /** Why the outcome is inconclusive; otherwise null. */
   readonly reason: string | null;
   /** The first few. An isolation anomaly has the key "", and its operations are T1, T2, and so on. */
   readonly violations: readonly Violation[];
-  readonly violatedKeys: readonly string[];
-  readonly undecidedKeys: readonly string[];
   /** What limits the verdict, as full sentences. */
   readonly caveats: readonly string[];
 }

@@ -1,7 +1,7 @@
 /** Formats judgements: as sentences, as JSON, and as a table of several. */
 
 import { truncate } from "../../base/json_text.ts";
-import { plural } from "../../base/plural.ts";
+import { formatInteger, plural } from "../../base/plural.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import { formatTable } from "../../text/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -72,8 +72,8 @@ export function describeHistory(judged: JudgedHistory): string[] {
   const clients = hasSessions ? plural(counts.clients, "client") : unnamed;
   const sentences = [
     `${plural(counts.operations, "operation")} by ${clients} on ` +
-    `${plural(counts.keys, "key")}: ${formatCount(counts.unanswered)} without an answer, ` +
-    `${formatCount(counts.failed)} failed.`,
+    `${plural(counts.keys, "key")}: ${formatInteger(counts.unanswered)} without an answer, ` +
+    `${formatInteger(counts.failed)} failed.`,
   ];
   // The operations of mpcomm's own logs say what they mean.
   if (model !== null && (model.name !== "store" || model.initial !== null)) {
@@ -93,10 +93,6 @@ export function describeHistory(judged: JudgedHistory): string[] {
     ? "Times are the positions of events, from 0."
     : "There are only completions. Their positions, from 0, don't count as real time.";
   return [...sentences, times + skipped];
-}
-
-function formatCount(count: number): string {
-  return count.toLocaleString("en-US");
 }
 
 /** Returns the verdict in a few words: "Not linearizable". */
@@ -161,7 +157,7 @@ export function toTableRow(judged: JudgedHistory): TableRow {
   return {
     name: nameOf(history.files),
     model: model?.name ?? "-",
-    operations: formatCount(counts.operations),
+    operations: formatInteger(counts.operations),
     outcome,
     verdict: remark === undefined ? title : `${title}: ${remark}`,
   };
@@ -189,7 +185,9 @@ export function formatVerdictTable(rows: readonly TableRow[], terminal: Terminal
   const totals = (["holds", "violated", "inconclusive", "unreadable"] as const).flatMap(
     (outcome) => {
       const count = rows.filter((row) => row.outcome === outcome).length;
-      return count === 0 ? [] : `${formatCount(count)} ${outcome === "holds" ? "passed" : outcome}`;
+      return count === 0
+        ? []
+        : `${formatInteger(count)} ${outcome === "holds" ? "passed" : outcome}`;
     },
   );
   const hint = rows.some(({ outcome }) => outcome === "violated")

@@ -3,23 +3,17 @@
 import type { Problem } from "../../history/json_lines.ts";
 import type { HistoryFormat, JepsenFormat } from "./history_format.ts";
 import { JepsenReader } from "./jepsen_events.ts";
-import { toOperations } from "./jepsen_operations.ts";
-import type { Operation } from "./operation.ts";
+import { type JepsenOperations, toOperations } from "./jepsen_operations.ts";
 import type { OperationReader, TruncatedLine } from "./parse_operations.ts";
 
-export interface History {
+export interface History extends JepsenOperations {
   readonly files: readonly string[];
   readonly format: HistoryFormat;
-  readonly operations: readonly Operation[];
   /** The first unreadable parts, and the number of all. */
   readonly problems: readonly Problem[];
   readonly problemCount: number;
   /** At most one per file. */
   readonly truncatedLines: readonly TruncatedLine[];
-  /** Each failed `cas` that may have failed because it found another value. */
-  readonly failedComparisons: ReadonlySet<Operation>;
-  /** Whether transactions spell their steps out, as Knossos's `:read` and `:write`. */
-  readonly hasKnossosSteps: boolean;
   /** Whether it ends with Maelstrom's final reads, so that it needn't be linearizable. */
   readonly hasFinalReads: boolean;
   /** False if it has only completions. Times then show no more than each client's own order. */

@@ -1,5 +1,7 @@
 /** Reads histories from files, folders and standard input. */
 
+import { existsSync } from "node:fs";
+import { formatInteger } from "../../base/plural.ts";
 import { describeFileError, openToRead } from "../../os/files.ts";
 import { asUtf8 } from "../../os/text_source.ts";
 import { fromOperationLogs, type History, readJepsenHistory } from "../history/history.ts";
@@ -77,7 +79,7 @@ export async function* readHistories(
 async function loadFile(file: string, stdin: ByteSource, maxBytes: number): Promise<LoadedFile> {
   if (file === "-") return { file, ...await loadText(stdin, maxBytes) };
   const inFolder = `${file}/${HISTORY_IN_FOLDER}`;
-  const path = await exists(inFolder) ? inFolder : file;
+  const path = existsSync(inFolder) ? inFolder : file;
   using source = await openToRead(path);
   const { size } = await Deno.stat(path).catch(() => ({ size: 0 })); // A pipe may have no size.
   if (size > maxBytes) throw tooLargeError();
@@ -113,18 +115,12 @@ function tooLargeError(): RangeError {
   return new RangeError("a history may have at most 1 GiB: split it by key");
 }
 
-function exists(path: string): Promise<boolean> {
-  return Deno.stat(path).then(() => true, () => false);
-}
-
 async function parseHistory(parts: readonly LoadedFile[]): Promise<History | UnreadableHistory> {
   const files = parts.map(({ file }) => file);
   if (await hasTooManyRecords(parts)) {
-    const limit = MAX_RECORDS.toLocaleString("en-US");
-    const message = `${
-      files[0]
-    }: a history may have at most ${limit} events or lines: split it by key`;
-    return { files, error: new RangeError(message) };
+    const limit = `at most ${formatInteger(MAX_RECORDS)} events or lines`;
+    const error = new RangeError(`${files[0]}: a history may have ${limit}: split it by key`);
+    return { files, error };
   }
   const { file, format, chunks } = parts[0]!;
   if (format !== "operations") return await readJepsenHistory(consume(chunks), format, file);
