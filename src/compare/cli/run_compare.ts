@@ -71,7 +71,10 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
   // If the lab has been killed, the results are no longer needed.
   void waitForEndOfLabInput(() => signals.interrupt()).then(() => void terminal.exit(EXIT_FAILURE));
   const authenticator = await createAuthenticator(options, terminal);
-  const live = options.live ? await openLivePage(options, authenticator, terminal) : null;
+  // The live page is large, so it is imported lazily.
+  const live = options.live
+    ? await (await import("./live_page.ts")).LivePage.open(options, authenticator, terminal)
+    : null;
   const server = new ComparisonServer(options, authenticator, terminal, signals.stop, live);
   serve(terminal, authenticator, COMPARE_METRICS, () => server.stats);
   try {
@@ -88,16 +91,6 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
   } finally {
     await live?.close(signals.stop);
   }
-}
-
-/** Imports the live page lazily, because it is large. */
-async function openLivePage(
-  options: CompareRunOptions,
-  authenticator: Authenticator,
-  terminal: Terminal,
-): Promise<LivePage> {
-  const { LivePage: LivePageClass } = await import("./live_page.ts");
-  return await LivePageClass.open(options, authenticator, terminal);
 }
 
 const OUTCOME_BY_EXIT_CODE: Readonly<Record<number, keyof CompareStats["runsByOutcome"]>> = {

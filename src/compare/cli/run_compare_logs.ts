@@ -18,7 +18,6 @@ import {
   reportUncheckable,
 } from "../../multicast/cli/run_verdicts.ts";
 import type { RunResult } from "../../multicast/cli/summarize_run.ts";
-import type { LoggedRun } from "../../multicast/history/log_folder.ts";
 import { readRuns } from "../../multicast/host/log_directory.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
@@ -30,13 +29,14 @@ export async function runCompareLogs(
   options: CompareLogsOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { report, check } = options;
+  const { logs, order, pattern, report, check } = options;
   if (report !== undefined) await checkOutputFile(report);
-  const allRuns = await readLoggedRuns(options);
+  const allRuns = await readRuns(logs, order?.[0], pattern)
+    .catch((error) => Promise.reject(inputError(error, "--logs")));
   if (report !== undefined) {
     await checkNotInputLog(report, "--report", allRuns.map(({ directory }) => directory));
   }
-  const runs = filterKnownOrders(allRuns, options.logs, terminal);
+  const runs = filterKnownOrders(allRuns, logs, terminal);
   const checkedLogs: CheckedLog[] = [];
   const explanations: string[] = [];
   let exitCode = 0;
@@ -80,7 +80,6 @@ export async function runCompareLogs(
   }
   if (report !== undefined) {
     const { buildReportFromLogs } = await import("./logged_report.ts");
-    const { logs, order, pattern } = options;
     const source = { dir: logs, order: order?.[0], pattern, out: report };
     const reportData = await buildReportFromLogs(checkedLogs, terminal, source, () => {
       exitCode = Math.max(exitCode, EXIT_FAILURE);
@@ -96,12 +95,4 @@ function runExitCode(requiredProperties: readonly Property[], checkResult: RunRe
     checkResult.verdicts[property].outcome === "inconclusive"
   );
   return isInconclusive ? EXIT_FAILURE : 0;
-}
-
-async function readLoggedRuns({ logs, order, pattern }: CompareLogsOptions): Promise<LoggedRun[]> {
-  try {
-    return await readRuns(logs, order?.[0], pattern);
-  } catch (error) {
-    throw inputError(error, "--logs");
-  }
 }

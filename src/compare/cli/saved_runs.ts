@@ -83,13 +83,15 @@ export class SavedRuns {
     const { order, compared, cutShortProblem } = checkedRun;
     const { out, report, hasLivePage = false } = this.#options;
     const { run, latencyOf, trace } = compared;
-    const problems = describeCulprits(compared);
+    // Leave out the processes that only waited for others.
+    const problems = compared.problems.filter(({ isCulprit }) => isCulprit).map(describeProblem);
     if (cutShortProblem !== undefined) problems.unshift(cutShortProblem);
     if (report !== undefined || hasLivePage) await this.#addToReport(checkedRun, problems);
     if (out === undefined) return;
     const { processes, incomplete, cut, returns } = run;
     const runInfo = { processes, incomplete, cut, returns, latencyOf };
-    const metadata = { order, ...this.#buildSettings(), ...this.#buildNotes(compared), problems };
+    const { outstanding, seed } = this.#options.experiment;
+    const metadata = { order, outstanding, seed, ...this.#buildNotes(compared), problems };
     await writeRun(out, order, run.journals.values(), { ...runInfo, metadata }, trace);
   }
 
@@ -132,12 +134,6 @@ export class SavedRuns {
   async finish(terminal: Terminal): Promise<void> {
     const { report } = this.#options;
     if (report !== undefined) await writeReport(report, this.buildReport(), terminal);
-  }
-
-  /** Returns the options that are stored in the run's metadata. */
-  #buildSettings(): Record<string, unknown> {
-    const { outstanding, seed } = this.#options.experiment;
-    return { outstanding, seed };
   }
 
   #buildNotes(compared: ComparedRun): Partial<RunNotes> {
@@ -194,14 +190,6 @@ export class SavedRuns {
       ["Date", this.#date],
     ];
   }
-}
-
-/**
- * Describes the problems of the processes that failed, leaving out those that only waited for
- * others.
- */
-function describeCulprits({ problems }: ComparedRun): string[] {
-  return problems.filter(({ isCulprit }) => isCulprit).map(describeProblem);
 }
 
 export function describeProblem({ process, name, reason }: Problem): string {

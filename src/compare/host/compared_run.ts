@@ -42,7 +42,6 @@ export interface ComparedRun {
   readonly busyRates: readonly (number | null)[];
   /** The number of corrupted deliveries, for each process that had any. */
   readonly corrupted: ReadonlyMap<ProcessId, number>;
-  readonly retransmitted: number;
   /** The sequencer at the end of the run; null unless one was requested, and a process finished. */
   readonly sequencer: ProcessId | null;
   /** The processes that exited during the run. */
@@ -105,7 +104,6 @@ export function collectRun(groupRun: GroupRun, hasLogs: boolean): ComparedRun {
       finalReports.filter(({ corrupted }) => corrupted > 0)
         .map(({ process, corrupted }) => [process, corrupted]),
     ),
-    retransmitted: sum((report) => report.retransmitted),
     sequencer: finalReports.find(({ complete }) => complete)?.sequencer ?? null,
     exitedProcesses: crashedProcesses(faults.recorded),
     trace: faultTrace(faults.recorded),

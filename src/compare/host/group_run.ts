@@ -546,7 +546,7 @@ export class GroupRun {
     slot.vacancy = null;
     slot.overdueAt = Infinity;
     // The replacement multicasts the messages that its predecessor had left to send.
-    slot.messages = Math.max(0, slot.messages - previousLink.multicastCount);
+    slot.messages = Math.max(0, slot.messages - (previousLink.progress?.multicast ?? 0));
     this.#journalLimits.processes++;
     this.#journalLimits.maxEvents += 2 * slot.messages;
     this.#observer.viewer?.onRestarted(link.process, previousLink.process, memberConnection.member);

@@ -108,20 +108,9 @@ export class PeerLink {
     return this.progress?.haltedBy ?? [];
   }
 
-  /** The most recently reported paths. Not every progress report has them. */
-  get #lastPathsField(): Pick<ProgressReply, "paths"> {
-    const { paths } = this.progress ?? {};
-    return paths === undefined ? {} : { paths };
-  }
-
   /** Whether the process is still taking part. */
   get isActive(): boolean {
     return this.finalReport === null && this.#failure === null;
-  }
-
-  /** The reported number of multicasts. */
-  get multicastCount(): number {
-    return this.progress?.multicast ?? 0;
   }
 
   /** The time of the last received event, on the process's clock; 0 if unknown. */
@@ -200,7 +189,8 @@ export class PeerLink {
           }
           return;
         case "progress":
-          this.progress = { ...this.#lastPathsField, ...reply };
+          // Not every report has the paths.
+          this.progress = { ...this.progress?.paths && { paths: this.progress.paths }, ...reply };
           return;
         case "log": {
           // Ignore leftovers from an earlier run.

@@ -51,7 +51,6 @@ const COMPARED: ComparedRun = {
   }],
   busyRates: [0.5, null, null],
   corrupted: new Map([[1, 2]]),
-  retransmitted: 0,
   exitedProcesses: new Set([1]),
   trace: {
     flights: [],
