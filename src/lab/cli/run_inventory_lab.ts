@@ -12,7 +12,6 @@ import { checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { resolveSequencer } from "../../multicast/cli/sequencer_option.ts";
 import { findCommand } from "../../os/find_command.ts";
-import { cachedExecutable } from "../host/remote_executable.ts";
 import { checkNetwork } from "./check/check_hosts.ts";
 import { Executables } from "./inventory/executables.ts";
 import { printFailures } from "./inventory/host_failures.ts";
@@ -70,12 +69,7 @@ export async function runInventoryLab(
     await labHosts.open();
     const resolved = await resolveAliases(inventory, labHosts);
     const { hosts } = resolved;
-    await labHosts.prepare(
-      hosts,
-      executables,
-      (_host, ssh, executable) => cachedExecutable(ssh, executable),
-    );
-    const installedHosts = new Map(hosts.map((host) => [host, labHosts.getReadyHost(host)]));
+    const installedHosts = await labHosts.prepare(hosts, executables);
     await checkNetwork(resolved, installedHosts, stop, terminal);
     if (stop.aborted) return signals.exitCode(0);
     await deployment.create(hosts);

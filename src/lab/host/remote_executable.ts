@@ -23,6 +23,12 @@ export interface RemoteExecutable {
   readonly environment: Readonly<Record<string, string>>;
 }
 
+/** A host with mpcomm installed. */
+export interface InstalledHost {
+  readonly ssh: SshHost;
+  readonly executable: RemoteExecutable;
+}
+
 /** Enough hex digits to distinguish all builds. */
 const SHORT_HASH_DIGITS = 16;
 

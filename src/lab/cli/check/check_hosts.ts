@@ -8,11 +8,7 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { OWN_HOST_VARIABLE } from "../../../net/own_addresses.ts";
 import { type NetworkProbeResult, probeNetwork } from "../../host/check/network_probes.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
-import {
-  cachedExecutable,
-  type RemoteExecutable,
-  verifyExecutable,
-} from "../../host/remote_executable.ts";
+import { type InstalledHost, verifyExecutable } from "../../host/remote_executable.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { Executables } from "../inventory/executables.ts";
 import { HostFailures } from "../inventory/host_failures.ts";
@@ -23,12 +19,6 @@ import { findFaults, listenPorts, requiredPaths } from "./network_faults.ts";
 
 /** The deployment on each host; null if the host has none. */
 export type Deployments = ReadonlyMap<InventoryHost, DeploymentState | null>;
-
-/** A host with mpcomm installed, and the location of the executable. */
-export interface InstalledHost {
-  readonly ssh: SshHost;
-  readonly executable: RemoteExecutable;
-}
 
 type InstalledHosts = ReadonlyMap<InventoryHost, InstalledHost>;
 
@@ -88,14 +78,10 @@ export async function checkHosts(
     Promise.resolve(null),
 ): Promise<number> {
   const prepareErrors = new Map<InventoryHost, string>();
-  await labHosts.prepare(
-    inventory.hosts,
-    executables,
-    (_host, ssh, executable) => cachedExecutable(ssh, executable),
-    prepareErrors,
-  );
-  const hosts = inventory.hosts.filter((host) => !prepareErrors.has(host));
-  const installed = new Map(hosts.map((host) => [host, labHosts.getReadyHost(host)]));
+  const installed = await labHosts.prepare(inventory.hosts, executables, {
+    failures: prepareErrors,
+  });
+  const hosts = [...installed.keys()];
   const deployments = new Map<InventoryHost, DeploymentState | null>();
   const inspectErrors = new Map<InventoryHost, string>();
   /** The problems that are local to each host. */

@@ -207,10 +207,12 @@ export class Deployment {
     const { hosts } = this.#hosts.inventory;
     await this.#hosts.checkDistinctMachines();
     const secret = this.#hosts.findSecret(deployments) ?? await this.#hosts.agreeOnSecret();
-    await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
-      const target = this.#hosts.deployedHost(host, ssh).executable;
-      if (!isRunInProgress || await isInstalled(ssh, executable, target)) return target;
-      throw new Error("a run is in progress with a different executable, so nothing was changed");
+    await this.#labHosts.prepare(hosts, this.#executables!, {
+      locate: async (ssh, executable, host) => {
+        const target = this.#hosts.deployedHost(host, ssh).executable;
+        if (!isRunInProgress || await isInstalled(ssh, executable, target)) return target;
+        throw new Error("a run is in progress with a different executable, so nothing was changed");
+      },
     });
     this.#terminal.notice(describeExperiment(this.#options, this.#hosts.inventory));
     await this.#hosts.checkNetwork(deployments);

@@ -7,7 +7,7 @@ import type { Claim } from "../../host/deploy/claims.ts";
 import { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import { checkNetwork, type Deployments, type InstalledHost } from "../check/check_hosts.ts";
+import { checkNetwork, type Deployments } from "../check/check_hosts.ts";
 import { forEachHost, hostFailure } from "../inventory/host_failures.ts";
 import type { Inventory, InventoryHost } from "../inventory/inventory_file.ts";
 import type { LabHosts } from "../inventory/lab_hosts.ts";
@@ -138,18 +138,12 @@ export class DeploymentHosts {
     const isRunInProgress = deployments.values().some((state) => state?.running.has("compare"));
     if (this.#hasCheckedNetwork || isRunInProgress) return;
     this.#hasCheckedNetwork = true;
-    const installedHosts = new Map<InventoryHost, InstalledHost>();
-    await forEachHost(this.#inventory.hosts, async (host) => {
+    const installed = await forEachHost(this.#inventory.hosts, async (host) => {
       const ssh = await this.#labHosts.connect(host);
-      installedHosts.set(host, { ssh, executable: this.deployedHost(host, ssh).executable });
+      return [host, { ssh, executable: this.deployedHost(host, ssh).executable }] as const;
     });
-    await checkNetwork(
-      this.#inventory,
-      installedHosts,
-      this.#labHosts.stop,
-      this.#terminal,
-      deployments,
-    );
+    const { stop } = this.#labHosts;
+    await checkNetwork(this.#inventory, new Map(installed), stop, this.#terminal, deployments);
   }
 
   printNotice({ host }: InventoryHost, text: string): void {

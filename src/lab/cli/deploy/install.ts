@@ -45,10 +45,10 @@ export async function install(
 ): Promise<number> {
   const { hosts } = inventory;
   const failures = new Map<InventoryHost, string>();
-  await labHosts.prepare(hosts, executables, (_host, ssh) => ({
-    file: `${ssh.home}/${ASSIGNMENT_FOLDER}/bin/mpcomm`,
-    environment: {},
-  }), failures);
+  await labHosts.prepare(hosts, executables, {
+    locate: ({ home }) => ({ file: `${home}/${ASSIGNMENT_FOLDER}/bin/mpcomm`, environment: {} }),
+    failures,
+  });
 
   const claimedFolders = new Map<InventoryHost, ClaimedFolder>();
   await forEachRemainingHost(hosts, failures, async (host) => {

@@ -5,7 +5,9 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { makeSocketFolder } from "../../../os/files.ts";
 import { pause } from "../../../os/pause.ts";
 import {
+  cachedExecutable,
   type Executable,
+  type InstalledHost,
   installFromCache,
   isInstalled,
   type RemoteExecutable,
@@ -30,19 +32,21 @@ const BYTES_PER_MB = 1e6;
 const RETRY_DELAY_MS: Millis = 2000;
 
 /** A host on which mpcomm can be started. */
-export interface ReadyHost {
-  readonly ssh: SshHost;
-  readonly executable: RemoteExecutable;
+export interface ReadyHost extends InstalledHost {
   /** The hash of the executable. */
   readonly sha256: string;
 }
 
-/** Returns where an executable belongs on a host. */
-type ExecutableLocator = (
-  host: InventoryHost,
-  ssh: SshHost,
-  executable: Executable,
-) => RemoteExecutable | Promise<RemoteExecutable>;
+interface PrepareOptions {
+  /** Returns where the executable belongs on a host. The default is the host's cache. */
+  locate?(
+    ssh: SshHost,
+    executable: Executable,
+    host: InventoryHost,
+  ): RemoteExecutable | Promise<RemoteExecutable>;
+  /** If given, each failed host is added to this map with its error, and the others continue. */
+  readonly failures?: Map<InventoryHost, string>;
+}
 
 type ConnectOptions = Pick<LabOptions, "sshConfig" | "acceptNewHostKeys" | "waitMs">;
 
@@ -123,17 +127,15 @@ export class LabHosts implements AsyncDisposable {
   /**
    * Connects to the hosts, and copies mpcomm to those that don't have it.
    *
-   * @param failures If given, each failed host is added to this map with its error, and preparation
-   * continues on the other hosts.
+   * @returns The hosts that are ready.
    * @throws {HostFailures} listing each failed host, unless `failures` is given.
    */
   async prepare(
     hosts: readonly InventoryHost[],
     executables: Executables,
-    locate: ExecutableLocator,
-    failures?: Map<InventoryHost, string>,
-  ): Promise<void> {
-    const onAllHosts = (work: (host: InventoryHost) => Promise<void>) =>
+    { locate = cachedExecutable, failures }: PrepareOptions = {},
+  ): Promise<Map<InventoryHost, ReadyHost>> {
+    const onAllHosts = <Result>(work: (host: InventoryHost) => Promise<Result>) =>
       failures === undefined
         ? forEachHost(hosts, work)
         : forEachRemainingHost(hosts, failures, work);
@@ -146,13 +148,15 @@ export class LabHosts implements AsyncDisposable {
         await executables.forSystem((await this.connect(host)).system);
       });
       // Nothing is copied until all hosts have been reached.
-      await onAllHosts(async (host) => {
+      const entries = await onAllHosts(async (host) => {
         const ssh = this.#connections.get(host.host)!;
         const executable = await executables.forSystem(ssh.system);
-        const target = await locate(host, ssh, executable);
+        const target = await locate(ssh, executable, host);
         await install(ssh, executable, target, reportProgress);
         this.#readyHosts.set(host.host, { ssh, executable: target, sha256: executable.sha256 });
+        return [host, this.getReadyHost(host)] as const;
       });
+      return new Map(entries);
     } finally {
       this.stop.removeEventListener("abort", killConnections);
       this.#terminal.progress("");

@@ -15,7 +15,11 @@ import type { NetworkPath, PathUpdate } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
 import { extractErrorLine, readLines, readTail } from "../child_output.ts";
 import { closeInput, signalChild, waitOrKill, writeText } from "../launcher.ts";
-import { buildExecScript, type RemoteExecutable } from "../remote_executable.ts";
+import {
+  buildExecScript,
+  type InstalledHost,
+  type RemoteExecutable,
+} from "../remote_executable.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { PROBE_OPTION } from "./probe_entry.ts";
 import {
@@ -37,10 +41,7 @@ const OUTPUT_TIMEOUT_MS: Millis = 30_000;
 /** The timeout for a probe to exit. */
 const EXIT_TIMEOUT_MS: Millis = 3000;
 
-/** A host with mpcomm installed. */
-export interface ProbedHost {
-  readonly ssh: SshHost;
-  readonly executable: RemoteExecutable;
+export interface ProbedHost extends InstalledHost {
   /** The ports of the host's processes. */
   readonly listen: readonly ProbePort[];
   /** The secret of deployed processes that may already hold these ports, if any. */
