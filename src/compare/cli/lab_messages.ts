@@ -25,11 +25,7 @@ export class StartSignalListener implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    try {
-      this.#listener.close();
-    } catch {
-      // Already closed.
-    }
+    this.#listener.close();
   }
 
   async #accept(): Promise<void> {

@@ -80,19 +80,15 @@ export const command: Command<LabOptions> = {
     }
   },
   async run(options, terminal) {
-    if (options.inventory !== undefined) refuseOnWindows("lab --inventory");
-    if (options.inventory !== undefined && options.check) {
-      return await (await import("./check/run_check.ts")).runCheck(
-        options,
-        options.inventory,
-        terminal,
-      );
+    const { inventory } = options;
+    if (inventory === undefined) {
+      return await (await import("./run_lab.ts")).runLab(options, terminal);
     }
-    if (options.inventory !== undefined) {
-      const { runInventoryLab } = await import("./run_inventory_lab.ts");
-      return await runInventoryLab(options, options.inventory, terminal);
-    }
-    return await (await import("./run_lab.ts")).runLab(options, terminal);
+    refuseOnWindows("lab --inventory");
+    const run = options.check
+      ? (await import("./check/run_check.ts")).runCheck
+      : (await import("./run_inventory_lab.ts")).runInventoryLab;
+    return await run(options, inventory, terminal);
   },
 };
 

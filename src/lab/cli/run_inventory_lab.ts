@@ -35,11 +35,7 @@ export async function runInventoryLab(
   inventoryPath: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(
-    inventoryPath,
-    rawOptions.topology,
-    (text) => terminal.warn(text),
-  );
+  const inventory = await readInventory(inventoryPath, rawOptions.topology, terminal);
   checkSenders(rawOptions.senders, inventory.peers.length);
   resolveSequencer(rawOptions.sequencer, inventory.peers);
   resolveSocketOptions(rawOptions);

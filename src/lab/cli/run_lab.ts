@@ -70,9 +70,9 @@ export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promis
   signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   try {
     terminal.print(describeExperiment(options, topology));
-    const managerAddress = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
-    const args = compareArgs(options, managerAddress, terminal);
-    const startAllPeers = () => startPeers(options, topology, managerAddress, processes, terminal);
+    const manager = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
+    const args = compareArgs(options, manager.address, terminal);
+    const startAllPeers = () => startPeers(options, topology, manager.address, processes, terminal);
     const exitCode = await runExperiment(
       options.live,
       signals,

@@ -50,14 +50,10 @@ export class LabProcesses {
   /**
    * Starts a server process and waits until it is listening.
    *
-   * @returns The address in its `listening` event.
+   * @returns The process, and the address in its `listening` event.
    * @throws {Error} with the process's error message, if it exits first.
    */
-  async startServer(args: readonly string[]): Promise<string> {
-    return (await this.#startServer(args)).address;
-  }
-
-  async #startServer(
+  async startServer(
     args: readonly string[],
   ): Promise<{ readonly address: string; readonly child: Deno.ChildProcess }> {
     const child = this.#spawn([...args, "--json"], "piped");
@@ -82,7 +78,7 @@ export class LabProcesses {
     maxRestarts: number,
     onFailure: (reason: string) => void,
   ): Promise<void> {
-    const { child } = await this.#startServer(args);
+    const { child } = await this.startServer(args);
     if (maxRestarts === 0) return;
     void child.status.then(async () => {
       if (this.#isStopping) return;

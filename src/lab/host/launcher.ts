@@ -74,9 +74,7 @@ export async function closeInput(child: Deno.ChildProcess): Promise<void> {
 const writers = new WeakMap<Deno.ChildProcess, WritableStreamDefaultWriter<Uint8Array>>();
 
 function stdinWriter(child: Deno.ChildProcess): WritableStreamDefaultWriter<Uint8Array> {
-  const writer = writers.get(child) ?? child.stdin.getWriter();
-  writers.set(child, writer);
-  return writer;
+  return writers.getOrInsertComputed(child, () => child.stdin.getWriter());
 }
 
 /** The character that a terminal sends for Ctrl-C. */

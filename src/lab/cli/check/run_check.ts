@@ -17,11 +17,7 @@ export async function runCheck(
   inventoryPath: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(
-    inventoryPath,
-    options.topology,
-    (text) => terminal.warn(text),
-  );
+  const inventory = await readInventory(inventoryPath, options.topology, terminal);
   const executables = await Executables.find(options.executables);
   using signals = catchSignals({ terminal });
   await using labHosts = new LabHosts(options, terminal, signals.stop);

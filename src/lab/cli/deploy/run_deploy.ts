@@ -20,11 +20,7 @@ import { DeploymentHosts } from "./deployment_hosts.ts";
 /** Runs the {@linkcode Deployment} method named by the verb, and returns the exit code. */
 export async function runDeploy(options: DeployOptions, terminal: Terminal): Promise<number> {
   const { verb, results } = options;
-  const inventory = await readInventory(
-    options.inventory,
-    options.topology,
-    (text) => terminal.warn(text),
-  );
+  const inventory = await readInventory(options.inventory, options.topology, terminal);
   checkSenders(options.senders, inventory.peers.length);
   checkSequencerOrder(options.sequencer, options.order);
   resolveSequencer(options.sequencer, inventory.peers);

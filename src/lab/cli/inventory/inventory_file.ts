@@ -21,6 +21,7 @@ import { readEntries, type Warn } from "../../../cli/config_files/config_file.ts
 import { type Entry, FileSchema } from "../../../cli/config_files/file_schema.ts";
 import { inputError } from "../../../cli/exit_codes.ts";
 import { quote } from "../../../cli/quote.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { readSharedTopology } from "../../../cli/topology_file.ts";
 import { parseAddress } from "../../../cli/values/address.ts";
 import { parseName } from "../../../cli/values/keywords.ts";
@@ -93,8 +94,9 @@ const INVENTORY_SCHEMA = new FileSchema<Field>({
 export async function readInventory(
   path: string,
   topology: string | undefined,
-  warn: Warn,
+  terminal: Terminal,
 ): Promise<Inventory> {
+  const warn: Warn = (text) => terminal.warn(text);
   const inventory = await loadInventory(path, warn).catch((error) => {
     throw inputError(error, "--inventory");
   });

@@ -121,15 +121,11 @@ export class SshHost {
     );
   }
 
-  /**
-   * Resolves to a short reason when the connection is lost. Never resolves after a deliberate
-   * close.
-   */
-  async untilLost(): Promise<string> {
-    const stderr = await this.#masterStderr;
+  /** Resolves when the connection is lost. Never resolves after a deliberate close. */
+  async untilLost(): Promise<void> {
+    await this.#masterStderr;
     await this.#master.status;
     if (this.#isClosing) await new Promise(() => {});
-    return explainSshError(stderr) ?? CONNECTION_LOST_ERROR;
   }
 
   /** The output of `uname -sm` on the host. */
