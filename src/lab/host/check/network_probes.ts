@@ -22,13 +22,12 @@ import {
 } from "../remote_executable.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { PROBE_OPTION } from "./probe_entry.ts";
-import {
-  type ProbeCommand,
-  type ProbePlan,
-  type ProbePort,
-  type ProbeReady,
-  type ProbeStarted,
-  type ProbeTarget,
+import type {
+  ProbeCommand,
+  ProbePlan,
+  ProbePort,
+  ProbeReady,
+  ProbeStarted,
 } from "./probe_messages.ts";
 
 /**
@@ -93,11 +92,15 @@ export async function probeNetwork(
       probes[from]!.isRunning && probes[to]!.canReply(transport, address.port)
     );
     const results = new PathResults(testablePaths);
-    const targets = targetsByHost(testablePaths, probes);
+    const pathsByHost = Map.groupBy(testablePaths.entries(), ([, { from }]) => from);
     let nextUpdate = Promise.withResolvers<boolean>();
     for (const [self, probe] of probes.entries()) {
       if (!probe.isRunning) continue;
-      probe.start({ targets: targets.get(self) ?? [] }, (update) => {
+      const targets = (pathsByHost.get(self) ?? []).map(([path, { to, transport, address }]) => {
+        const isServed = probes[to]!.findTaken(transport, address.port) !== undefined;
+        return { path, transport, ...address, to, isServed };
+      });
+      probe.start({ targets }, (update) => {
         if (results.apply(self, update)) probes.forEach((otherProbe) => otherProbe.quietRounds = 0);
         nextUpdate.resolve(true);
       });
@@ -116,20 +119,6 @@ export async function probeNetwork(
   } finally {
     signal.removeEventListener("abort", killProbes);
   }
-}
-
-/** Returns the targets of each probe, by host index. */
-function targetsByHost(
-  paths: readonly NetworkPath[],
-  probes: readonly HostProbe[],
-): ReadonlyMap<number, readonly ProbeTarget[]> {
-  const targets = new Map<number, ProbeTarget[]>();
-  for (const [pathIndex, { from, to, transport, address }] of paths.entries()) {
-    const isServed = probes[to]!.isPortTaken(transport, address.port);
-    const hostTargets = targets.getOrInsertComputed(from, () => []);
-    hostTargets.push({ path: pathIndex, transport, ...address, to, isServed });
-  }
-  return targets;
 }
 
 /** A handle to the probe process on a host. */
@@ -177,19 +166,17 @@ class HostProbe {
     return !this.isRunning || this.quietRounds >= MAX_QUIET_ROUNDS;
   }
 
-  /** Returns whether another program holds the port. */
-  isPortTaken(transport: string, port: number): boolean {
-    return this.#readyMessage.taken.some((entry) =>
-      entry.transport === transport && entry.port === port
+  /** Returns the port if another program holds it. */
+  findTaken(transport: string, port: number): ProbeReady["taken"][number] | undefined {
+    return this.#readyMessage.taken.find((each) =>
+      each.transport === transport && each.port === port
     );
   }
 
   /** Returns whether anything on the host would reply to a probe at this port. */
   canReply(transport: string, port: number): boolean {
-    if (!this.isRunning) return false;
-    return !this.#readyMessage.taken.some((entry) =>
-      entry.transport === transport && entry.port === port && transport === "udp" && !entry.answers
-    );
+    const answers = this.findTaken(transport, port)?.answers ?? true;
+    return this.isRunning && (transport !== "udp" || answers);
   }
 
   start(command: ProbeCommand, onUpdate: (update: PathUpdate) => void): void {

@@ -48,21 +48,16 @@ export function parseDeploymentState(output: string): DeploymentState {
     );
   }
   const code = files.get("out/code");
-  const otherOwners = new Map<string, string>();
-  for (const role of ROLES) {
-    const owners = files.get(`run/${role}.others`);
-    if (owners !== undefined) otherOwners.set(role, owners);
-  }
-  const secrets = new Map<string, string>();
-  for (const role of running.keys()) {
-    const secret = files.get(`run/${role}.secret`);
-    if (secret !== undefined) secrets.set(role, secret);
-  }
+  const readByRole = (roles: Iterable<string>, extension: string) =>
+    new Map(
+      [...roles].filter((role) => files.has(`run/${role}.${extension}`))
+        .map((role) => [role, files.get(`run/${role}.${extension}`)!]),
+    );
   return {
     running,
-    secrets,
-    ownRoles: new Set(ROLES.filter((role) => files.has(`run/${role}.ours`))),
-    otherOwners,
+    secrets: readByRole(running.keys(), "secret"),
+    ownRoles: new Set(readByRole(ROLES, "ours").keys()),
+    otherOwners: readByRole(ROLES, "others"),
     managerAddress: running.has("peer")
       ? / --manager '*([^ ']*)/.exec(files.get("run/peer.sh") ?? "")?.[1]
       : undefined,
