@@ -27,12 +27,12 @@ export interface Run {
    * The incomplete processes whose journals are truncated. The name is part of the `run.json`
    * format, and is unrelated to a view's cut.
    */
-  readonly cut?: ReadonlySet<ProcessId>;
+  readonly cut?: ReadonlySet<ProcessId> | undefined;
   /**
    * The restarts: maps each restarted process's new number to its previous one. The name is part of
    * the `run.json` format.
    */
-  readonly returns?: ReadonlyMap<ProcessId, ProcessId>;
+  readonly returns?: ReadonlyMap<ProcessId, ProcessId> | undefined;
   /** Returns a message's text. Only present for opaque entries, whose IDs mean nothing to users. */
   readonly textOf?: (sender: ProcessId, seq: number) => string;
 }
@@ -51,13 +51,7 @@ export interface Overload {
 }
 
 /** The properties of a run that its journals don't record. */
-export interface RunInfo {
-  readonly processes: number;
-  readonly incomplete: ReadonlySet<ProcessId>;
-  /** See {@linkcode Run.cut}. */
-  readonly cut?: ReadonlySet<ProcessId> | undefined;
-  /** See {@linkcode Run.returns}. */
-  readonly returns?: ReadonlyMap<ProcessId, ProcessId> | undefined;
+export interface RunInfo extends Omit<Run, "journals" | "textOf"> {
   /**
    * Where latency is measured. It can be `last-delivery` only if all processes share one machine's
    * clock.

@@ -10,7 +10,6 @@ import {
   type CheckedLog,
   isUnusable,
 } from "../../multicast/cli/run_verdicts.ts";
-import type { RunNotes } from "../../multicast/history/run_notes.ts";
 import { readTrace, TRACE_FILE } from "../../multicast/host/log_directory.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
@@ -107,11 +106,9 @@ function buildProvenance(
   { dir, order, pattern, out }: LogSource,
 ): Provenance {
   const allNotes = runs.map(({ logged }) => logged.notes);
-  const findFirstNote = <Key extends keyof RunNotes>(key: Key) =>
-    allNotes.map((notes) => notes[key]).find((value) => value !== null) ?? null;
   const [command, ...otherCommands] = new Set(allNotes.map((notes) => notes.command));
   const facts = allNotes.find(({ facts }) => facts.length > 0)?.facts ?? [];
-  const version = findFirstNote("version") ?? BUILD_DESCRIPTION;
+  const version = allNotes.find(({ version }) => version !== null)?.version ?? BUILD_DESCRIPTION;
   const isReproducible = command !== null && command !== undefined && otherCommands.length === 0 &&
     producesSameOrders(command, runs);
   if (isReproducible) return { version, command, facts };

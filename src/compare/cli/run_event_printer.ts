@@ -1,14 +1,13 @@
 /** Prints the faults and view changes of a run, as text and as JSON events. */
 
 import { type Address, formatAddress, isPrivate } from "../../base/address.ts";
+import { formatSeconds } from "../../base/format_seconds.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isHostName } from "../../net/named_hosts.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import type { GroupRunEvent, ViewChangeEvent } from "../host/run_events.ts";
-
-const MS_PER_SECOND = 1000;
 
 type DepartureReason = ViewChangeEvent["left"][number]["why"];
 
@@ -62,7 +61,7 @@ export class RunEventPrinter {
     });
     const description = this.#describe(event);
     if (description === null) return;
-    this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_SECOND).toFixed(1)} s: ${description}`);
+    this.#terminal.print(`${this.#order}, ${formatSeconds(atMs, 1)}: ${description}`);
   }
 
   warnAboutSilence(peer: UdpPeer, silentPeers: readonly UdpPeer[]): void {

@@ -88,11 +88,9 @@ export class SavedRuns {
     if (cutShortProblem !== undefined) problems.unshift(cutShortProblem);
     if (report !== undefined || hasLivePage) await this.#addToReport(checkedRun, problems);
     if (out === undefined) return;
-    const { processes, incomplete, cut, returns } = run;
-    const runInfo = { processes, incomplete, cut, returns, latencyOf };
     const { outstanding, seed } = this.#options.experiment;
     const metadata = { order, outstanding, seed, ...this.#buildNotes(compared), problems };
-    await writeRun(out, order, run.journals.values(), { ...runInfo, metadata }, trace);
+    await writeRun(out, order, run.journals.values(), { ...run, latencyOf, metadata }, trace);
   }
 
   async #addToReport(
