@@ -59,10 +59,10 @@ function judgeByModels(history: History, settings: JudgeSettings): Verdict {
   if (history.format !== "operations" && history.problemCount > 0) {
     return unjudged(history, "it can't be read");
   }
-  const models = settings.model === undefined
+  const names = settings.model === undefined
     ? inferModels(history, settings.initial !== undefined)
-    : [getModel(settings.model)];
-  const [strictest, alternative] = models.map((model) => ({
+    : [settings.model];
+  const [strictest, alternative] = names.map(getModel).map((model) => ({
     ...model,
     initial: settings.initial === undefined ? model.initial : settings.initial.value,
   }));

@@ -2,7 +2,7 @@
 
 import { briefJson } from "../../base/json_text.ts";
 import type { History } from "../history/history.ts";
-import { getModel, type Model, type ModelName } from "./models.ts";
+import type { Model, ModelName } from "./models.ts";
 import { HELD, type Operation, type OperationKind, stepsOf } from "../history/operation.ts";
 import type { MicroOp } from "../history/transaction.ts";
 
@@ -10,11 +10,7 @@ import type { MicroOp } from "../history/transaction.ts";
  * Returns the models that a history may have been recorded for, the strictest first. If there are
  * several, the history's verdict is certain only if they agree.
  */
-export function inferModels(history: History, hasInitialValue: boolean): Model[] {
-  return inferNames(history, hasInitialValue).map(getModel);
-}
-
-function inferNames(
+export function inferModels(
   { format, operations, hasKnossosSteps }: History,
   hasInitialValue: boolean,
 ): ModelName[] {
