@@ -122,12 +122,8 @@ export class NetworkRecorder implements GroupObserver {
   readonly #trackedDatagrams = new Map<number, TrackedDatagram>();
   /** The position of the last piece sent over each link. */
   readonly #lastSentPositions = new Map<number, number>();
-  /**
-   * The positions of the pieces that have arrived over each link, and the number of parity
-   * datagrams that have arrived per FEC row.
-   */
+  /** The positions of the pieces that have arrived over each link. */
   readonly #arrivedPositions = new Map<number, Set<number>>();
-  readonly #parityCounts = new Map<string, number>();
   /**
    * The latest original, duplicate and retransmitted flight over each link. These flights may not
    * have all their pieces yet.
@@ -160,11 +156,9 @@ export class NetworkRecorder implements GroupObserver {
   onSend(datagram: SentDatagram, now: Millis): void {
     const link = linkKey(datagram);
     const pieces = this.#pieceDecoder.read(datagram.from, datagram.bytes);
-    if (pieces.length === 0) return;
     const originalFlights: RecordedFlight[] = [];
     const duplicateFlights: RecordedFlight[] = [];
     for (const piece of pieces) {
-      if (piece.coveredIndex !== null) continue;
       const isRetransmission = piece.position <= (this.#lastSentPositions.get(link) ?? 0);
       if (!isRetransmission) this.#lastSentPositions.set(link, piece.position);
       originalFlights.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
@@ -189,7 +183,7 @@ export class NetworkRecorder implements GroupObserver {
 
   onOutcome(datagramNumber: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void {
     const tracked = this.#trackedDatagrams.get(datagramNumber);
-    if (tracked === undefined) return; // The datagram carries no message.
+    if (tracked === undefined) return; // An attacker sent it.
     if (--tracked.copiesInFlight === 0) this.#trackedDatagrams.delete(datagramNumber);
     const flights = isDuplicate ? tracked.duplicateFlights : tracked.originalFlights;
     for (const flight of flights) flight.recordOutcome(outcome, now);
@@ -208,24 +202,15 @@ export class NetworkRecorder implements GroupObserver {
     this.#healedAt = now;
   }
 
-  /**
-   * Records an arrival. The missing pieces of an FEC row are recovered once there is one parity
-   * datagram for each missing datagram.
-   */
+  /** Records an arrival. A piece that a parity datagram recovers gets a flight of its own. */
   #recordArrival({ datagram, sentAt, pieces }: TrackedDatagram, now: Millis): void {
-    const link = linkKey(datagram);
-    const arrived = this.#arrivedPositions.getOrInsertComputed(link, () => new Set());
-    const missing = pieces.filter(({ position }) => !arrived.has(position));
-    if (pieces[0]!.coveredIndex !== null) {
-      const rowKey = `${link} ${pieces[0]!.position}`;
-      const parityCount = (this.#parityCounts.get(rowKey) ?? 0) + 1;
-      this.#parityCounts.set(rowKey, parityCount);
-      if (new Set(missing.map(({ coveredIndex }) => coveredIndex)).size > parityCount) return;
-      for (const piece of missing) {
-        this.#addToFlight(datagram, piece, true, false, sentAt).recordOutcome("arrived", now);
-      }
+    const arrived = this.#arrivedPositions.getOrInsertComputed(linkKey(datagram), () => new Set());
+    for (const { position } of pieces) arrived.add(position);
+    for (const piece of this.#pieceDecoder.recover(datagram)) {
+      if (arrived.has(piece.position)) continue;
+      arrived.add(piece.position);
+      this.#addToFlight(datagram, piece, true, false, sentAt).recordOutcome("arrived", now);
     }
-    for (const { position } of missing) arrived.add(position);
   }
 
   /** Adds a piece to the flight of the preceding pieces, or to a new flight. */
@@ -280,10 +265,6 @@ export interface MessagePiece {
   /** Increases in the order in which the sender first sent its pieces. */
   readonly position: number;
   readonly isLast: boolean;
-  /**
-   * In a parity datagram, the index of the covered datagram that carries the piece; otherwise null.
-   */
-  readonly coveredIndex: number | null;
 }
 
 /** Decodes a simulated group's datagrams as they are sent. */
@@ -325,6 +306,12 @@ export class PieceDecoder {
     this.#cachedBytes = bytes;
     this.#cachedPieces = isViewDatagram(bytes) ? [] : this.#readFrame(from, bytes);
     return this.#cachedPieces;
+  }
+
+  /** Takes each datagram that arrives, and returns the pieces that its receiver recovers from it. */
+  recover({ from, to, bytes }: SentDatagram): readonly MessagePiece[] {
+    if (isViewDatagram(bytes)) return [];
+    return [...this.#viewsOf(from).values()].flatMap((view) => view.recover(to, bytes));
   }
 
   /** Returns a datagram's frame, which is valid until the next call; null if it is of no view. */
@@ -369,7 +356,10 @@ const MAX_SEGMENTS_PER_VIEW = 2 ** 32;
 /** Decodes the frames of one view. */
 class ViewDecoder {
   readonly #members: ObservedView["members"];
+  readonly #createReader: () => DatagramReader;
   readonly #reader: DatagramReader;
+  /** What a parity datagram recovers depends on what its receiver has read before. */
+  readonly #readersByReceiver = new Map<ProcessId, DatagramReader>();
   /** The frame that was read last. */
   readonly frame: Frame;
   readonly #streams: readonly SegmentedMessages[];
@@ -379,7 +369,8 @@ class ViewDecoder {
   constructor({ run, members }: ObservedView, order: Order, earlierViewCount: number) {
     const size = members.length;
     this.#members = members;
-    this.#reader = new DatagramReader(run, NO_MEMBER, size, highestSegmentKind(order));
+    this.#createReader = () => new DatagramReader(run, NO_MEMBER, size, highestSegmentKind(order));
+    this.#reader = this.#createReader();
     this.frame = new Frame(size);
     this.#streams = members.map(() => new SegmentedMessages());
     this.#firstPosition = earlierViewCount * MAX_SEGMENTS_PER_VIEW;
@@ -389,7 +380,13 @@ class ViewDecoder {
   read(bytes: Uint8Array): readonly MessagePiece[] | null {
     const result = this.#reader.read(bytes, this.frame);
     if (result === "other run") return null;
-    return result === "frame" ? this.#collectPieces() : [];
+    return result === "frame" && this.frame.kind !== FrameKind.parity ? this.#collectPieces() : [];
+  }
+
+  recover(receiver: ProcessId, bytes: Uint8Array): readonly MessagePiece[] {
+    const reader = this.#readersByReceiver.getOrInsertComputed(receiver, this.#createReader);
+    const result = reader.read(bytes, this.frame);
+    return result === "frame" && this.frame.kind === FrameKind.parity ? this.#collectPieces() : [];
   }
 
   findMessage(position: number, segmentSeq: number): number | null {
@@ -398,31 +395,19 @@ class ViewDecoder {
   }
 
   #collectPieces(): MessagePiece[] {
-    const { kind, from, firstSeq, kinds, segmentCounts } = this.frame;
+    const { kind, from, firstSeq, kinds } = this.frame;
     const { process: sender, earlierMessageCount } = this.#members[from]!;
     if (kind === FrameKind.bestEffort) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
-    const isParity = kind === FrameKind.parity;
-    const coveredIndexes = isParity
-      ? segmentCounts.flatMap((count, i) => Array<number>(count).fill(i))
-      : null;
-    if (!isParity) {
-      for (const [i, segmentKind] of kinds.entries()) stream.add(firstSeq + i, segmentKind);
-    }
     const pieces: MessagePiece[] = [];
-    for (let i = 0; i < (coveredIndexes ?? kinds).length; i++) {
+    for (const [i, segmentKind] of kinds.entries()) {
       const segmentSeq = firstSeq + i;
+      stream.add(segmentSeq, segmentKind);
       const seq = stream.getMessageNumber(segmentSeq);
-      const isLast = stream.isLast(segmentSeq);
-      const position = this.#firstPosition + segmentSeq;
       if (seq === 0) continue;
-      pieces.push({
-        sender,
-        seq: earlierMessageCount + seq,
-        position,
-        isLast,
-        coveredIndex: coveredIndexes?.[i] ?? null,
-      });
+      const position = this.#firstPosition + segmentSeq;
+      const isLast = segmentKind === SegmentKind.last;
+      pieces.push({ sender, seq: earlierMessageCount + seq, position, isLast });
     }
     return pieces;
   }
@@ -431,7 +416,7 @@ class ViewDecoder {
     const { bestEffortSeq, fragmentIndex, fragmentCount } = this.frame;
     const position = bestEffortSeq * MAX_FRAGMENTS + fragmentIndex;
     const isLast = fragmentIndex === fragmentCount - 1;
-    return { sender, seq: bestEffortSeq, position, isLast, coveredIndex: null };
+    return { sender, seq: bestEffortSeq, position, isLast };
   }
 }
 
@@ -439,7 +424,6 @@ class ViewDecoder {
 class SegmentedMessages {
   /** The message number of each segment, or 0 for a control segment. Segments count from 1. */
   readonly #messageNumbers: number[] = [0];
-  readonly #kinds: number[] = [0];
   /** The number of complete messages. */
   #completeCount = 0;
 
@@ -449,17 +433,11 @@ class SegmentedMessages {
     assert(segment === this.#messageNumbers.length, "segments are first sent in order");
     const isMessageSegment = kind === SegmentKind.last || kind === SegmentKind.more;
     this.#messageNumbers.push(isMessageSegment ? this.#completeCount + 1 : 0);
-    this.#kinds.push(kind);
     if (kind === SegmentKind.last) this.#completeCount++;
   }
 
   /** Returns the number of the message that a segment belongs to; 0 for a control segment. */
   getMessageNumber(segment: number): number {
     return this.#messageNumbers[segment]!;
-  }
-
-  /** Returns whether the segment is the last of its message. */
-  isLast(segment: number): boolean {
-    return this.#kinds[segment] === SegmentKind.last;
   }
 }

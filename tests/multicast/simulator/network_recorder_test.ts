@@ -23,6 +23,7 @@ import {
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { SIMULATED_RUN } from "../../../src/multicast/simulator/simulated_process.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
+import { PROBE_FIRST_BYTE } from "../../../src/multicast/wire/probe_datagram.ts";
 import type { Fault } from "../../../src/simulation/simulator/fault_schedule.ts";
 import { type FaultCounts, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import type {
@@ -92,6 +93,7 @@ function observe(options: OrderSimulationOptions) {
 
 /** Returns the numbers of the messages in a datagram, decoded from their payloads. */
 function messagesIn({ from, bytes }: SentDatagram): number[] {
+  if (bytes[0] === PROBE_FIRST_BYTE) return []; // Loss reports and probes are text.
   const [, kind, , , , ...rest] = decodeValue(bytes) as unknown[];
   const messageOf = (payload: unknown) => (((payload as Uint8Array)[0]! - 31 * from) * 183) & 0xff; // 7 times 183 is 1.
   if (kind === FrameKind.bestEffort) return [messageOf(rest[3])];
@@ -124,6 +126,20 @@ function referenceFlights({ datagrams, endings }: ObserverLog): Flight[] {
   return flights;
 }
 
+/** Leaves out the flights that a parity datagram may stand for. Their times are tested below. */
+function withoutRecoveries(flights: readonly Flight[], { datagrams, endings }: ObserverLog) {
+  const parities = new Set(
+    datagrams.filter(({ bytes }) => bytes[0] !== PROBE_FIRST_BYTE)
+      .filter(({ bytes }) => decodeValue(bytes)[1] === FrameKind.parity)
+      .flatMap(({ number, from, to, now }) =>
+        (endings.get(number) ?? []).map((ending) => `${from} ${to} ${now} ${ending?.now}`)
+      ),
+  );
+  return flights.filter(({ from, to, sentAt, arrivedAt, isRetransmission }) =>
+    !isRetransmission || !parities.has(`${from} ${to} ${sentAt} ${arrivedAt}`)
+  );
+}
+
 /** Counts the logged faults as the simulator does. */
 function countFaults({ datagrams, endings, faults }: ObserverLog): Partial<FaultCounts> {
   const passed = (wanted: TransmitOutcome) =>
@@ -146,11 +162,14 @@ longTest("flights and fault counts match a naive scan of all datagrams", () => {
   let again = 0;
   let doubled = 0;
   for (const order of ORDERS) {
-    // Without an MTU, there are no parity datagrams, so all datagrams are msgpack.
     const drawn = SEEDS.map((seed) => ({ ...drawRun(seed, order), mtuBytes: undefined }));
     for (const options of [...drawn, ...overflowRuns(order)]) {
       const { log, result, trace } = observe(options);
-      assert.deepEqual(trace.flights, referenceFlights(log), `${order} ${options.seed}`);
+      assert.deepEqual(
+        withoutRecoveries(trace.flights, log),
+        withoutRecoveries(referenceFlights(log), log),
+        `${order} ${options.seed}`,
+      );
       const counts = countFaults(log);
       assert.deepEqual({ ...result.faults, ...counts }, result.faults);
       assert.equal(log.datagrams.length, result.datagrams);
@@ -287,6 +306,7 @@ class RecordedLink {
   readonly recorder: NetworkRecorder;
   readonly #writer = new DatagramWriter(SIMULATED_RUN, 1400);
   #number = 0;
+  stripe = 1;
 
   constructor(order: Order, maxFlights?: number) {
     this.recorder = new NetworkRecorder({ order, processes: 2 }, maxFlights);
@@ -300,7 +320,7 @@ class RecordedLink {
     passage: TransmitOutcome,
   ): number {
     const frame = new Frame(2);
-    frame.stripe = 1;
+    frame.stripe = this.stripe;
     frame.firstSeq = first;
     frame.lastSentSeq = first + kinds.length - 1;
     for (const kind of kinds) {
@@ -310,9 +330,10 @@ class RecordedLink {
     return this.#send(now, frame, passage);
   }
 
-  /** Sends a parity datagram for everything sent so far. */
+  /** Sends a parity datagram for the current stripe. */
   sendParity(now: Millis, parityIndex = 0): number {
-    const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, stripe: 1, parityIndex });
+    const { stripe } = this;
+    const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, stripe, parityIndex });
     return this.#send(now, frame, "passed");
   }
 
@@ -402,15 +423,26 @@ Deno.test("retransmissions at two instants are two flights, and at the same inst
   ]);
 });
 
-Deno.test("a parity datagram recovers a lost datagram", () => {
+Deno.test("a parity datagram recovers a lost datagram, if its receiver kept the others", () => {
   const link = new RecordedLink("fifo");
-  const one = link.send(1, 1, ["last"], "passed");
-  link.send(2, 2, ["last"], "lost");
-  const parity = link.sendParity(3);
-  link.recorder.onOutcome(one, false, "arrived", 4);
-  assert.deepEqual(link.flights, ["1 at 1: arrived at 4", "2 at 2: lost"]);
-  link.recorder.onOutcome(parity, false, "arrived", 5);
-  assert.deepEqual(link.flights.slice(2), ["2 at 3 again: arrived at 5"]);
+  // A receiver keeps datagrams only after its first parity datagram.
+  link.recorder.onOutcome(link.send(1, 1, ["last"], "passed"), false, "arrived", 2);
+  link.send(3, 2, ["last"], "lost");
+  link.recorder.onOutcome(link.sendParity(4), false, "arrived", 5);
+  assert.deepEqual(link.flights, ["1 at 1: arrived at 2", "2 at 3: lost"]);
+
+  link.stripe++;
+  link.recorder.onOutcome(link.send(6, 3, ["last"], "passed"), false, "arrived", 7);
+  link.send(8, 4, ["last"], "lost");
+  link.recorder.onOutcome(link.sendParity(9), false, "arrived", 10);
+  assert.deepEqual(link.flights.slice(3), ["4 at 8: lost", "4 at 9 again: arrived at 10"]);
+});
+
+Deno.test("two copies of one parity datagram recover no more than one does", () => {
+  const link = new RecordedLink("fifo");
+  for (const segment of [1, 2]) link.send(segment, segment, ["last"], "lost");
+  for (const now of [3, 4]) link.recorder.onOutcome(link.sendParity(now), false, "arrived", now);
+  assert.deepEqual(link.flights, ["1 at 1: lost", "2 at 2: lost"]);
 });
 
 Deno.test("two lost datagrams need two parity datagrams", () => {
