@@ -34,6 +34,7 @@ import {
   resolveMembershipOptions,
 } from "./order_faults.ts";
 import {
+  isOnLoopback,
   linkCapacity,
   type MembershipOptions,
   type OrderSimulationOptions,
@@ -280,7 +281,7 @@ export class OrderSimulation extends Simulation {
       earliestStopMs: earliestStopMs(options),
       payloadBytes: options.payloadBytes,
       maxDatagramBytes: options.maxDatagramBytes,
-      usesFec: options.mtuBytes !== undefined,
+      isLocal: isOnLoopback(options),
       // The system doesn't learn of an MTU that applies later, so that is a black hole.
       systemMtuBytes: options.mtuFromMs ? Infinity : options.mtuBytes ?? null,
       makeGroup: options.makeGroup,

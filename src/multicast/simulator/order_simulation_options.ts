@@ -48,6 +48,7 @@ import type { LatencyBounds } from "../history/latency_bounds.ts";
 import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
+import { JUMBO_MTU_BYTES } from "../wire/jumbo_frames.ts";
 import { FAULT_TARGETS } from "./fault_targets.ts";
 import { RELEASED_KNOB } from "./released_processes.ts";
 import { SEQUENCER_KNOB } from "./sequencer_knob.ts";
@@ -84,7 +85,8 @@ const LOAD_KNOBS = {
     "--datagram",
     bytes(200, 65_507),
     1400,
-    "Largest datagram; longer messages are split into fragments",
+    "Largest datagram; longer messages are split into fragments. Above 9000, and without " +
+      "--bandwidth, --mtu or a topology, the processes use their settings for loopback",
   ),
 };
 
@@ -144,8 +146,8 @@ const CAPACITY_KNOBS = {
   mtuBytes: optional(
     "--mtu",
     MTU,
-    "Largest packet that links carry, including headers; larger ones are dropped silently. " +
-      "With it, lossy links also get parity datagrams (default: unlimited)",
+    "Largest packet that links carry, including headers; larger ones are dropped silently " +
+      "(default: unlimited)",
   ),
   mtuFromMs: optional("--mtu-from", DURATION, "When --mtu starts to apply (default: immediately)"),
 } satisfies KnobsFor<LinkCapacity>;
@@ -346,6 +348,12 @@ export function linkCapacity(
     mtuBytes: mtuBytes ?? Infinity,
     mtuFromMs,
   };
+}
+
+/** Whether a run's processes share a machine. Only loopback carries more than a jumbo frame. */
+export function isOnLoopback(run: OrderSimulationOptions): boolean {
+  return run.maxDatagramBytes > JUMBO_MTU_BYTES && run.links === null &&
+    linkCapacity(run) === undefined;
 }
 
 /** Returns the protocol limits that a run overrides. */

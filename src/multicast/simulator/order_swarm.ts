@@ -29,6 +29,7 @@ const CONTENTION_STREAM = 10;
 const BACKLOG_STREAM = 12;
 const STANDING_QUEUE_STREAM = 13;
 const LARGE_GROUP_STREAM = 14;
+const LOOPBACK_STREAM = 15;
 
 /**
  * Among the runs that aren't cost scenarios, the share whose group is large, or becomes large or
@@ -53,6 +54,10 @@ const CONTENDED_SHARE = 0.25;
 
 /** Among the other runs with a small send window, the share in which TCP may carry a backlog. */
 const BACKLOG_SHARE = 0.6;
+
+/** Among the other runs, the share with loopback's datagrams and settings. */
+const LOOPBACK_SHARE = 0.12;
+const LOOPBACK_DATAGRAM_BYTES = 16_000;
 
 /** Enough for each process to have its own host. */
 const MAX_HOSTS = 100;
@@ -126,9 +131,12 @@ function drawGroupRun(
   if (runWithMembership !== run && queueRandom.chance(STANDING_QUEUE_SHARE)) {
     return withStandingQueue(runWithMembership, queueRandom);
   }
+  const isOnLoopback = new Random([seed, LOOPBACK_STREAM]).chance(LOOPBACK_SHARE);
   return {
     ...runWithMembership,
-    ...drawCapacity(runWithMembership, new Random([seed, CAPACITY_STREAM])),
+    ...isOnLoopback
+      ? { maxDatagramBytes: LOOPBACK_DATAGRAM_BYTES }
+      : drawCapacity(runWithMembership, new Random([seed, CAPACITY_STREAM])),
     ...drawBacklog(runWithMembership, new Random([seed, BACKLOG_STREAM])),
   };
 }
@@ -172,7 +180,7 @@ function withStandingQueue(run: OrderSimulationOptions, random: Random): OrderSi
   };
 }
 
-/** Draws a limited rate for some runs, and an MTU, which turns on FEC. */
+/** Draws a limited rate for some runs, and an MTU. */
 function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
   // Choose a rate at which the whole load takes up to a few seconds. The queue may outlast the
   // failure timeout.

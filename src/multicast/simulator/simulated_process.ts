@@ -67,7 +67,7 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly earliestStopMs: Millis;
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
-  readonly usesFec: boolean;
+  readonly isLocal: boolean;
   /** The path MTU that the system reports, if any. */
   readonly systemMtuBytes: number | null;
   /** The failure timeout; Infinity if membership is fixed. */
@@ -122,7 +122,7 @@ export class SimulatedProcess extends WorkloadEndpoint implements ViewSyncOutbox
     const { member, size, order, limits, failureTimeoutMs, datagrams, transmit } = options;
     const network: Network = {
       datagramBytes: options.maxDatagramBytes,
-      isLocal: false,
+      isLocal: options.isLocal,
       send: (bytes, to) => transmit(getSlot(to), bytes, this.#isTargeted),
       connect: options.connect,
       readMtu: () => options.systemMtuBytes,
@@ -142,9 +142,8 @@ export class SimulatedProcess extends WorkloadEndpoint implements ViewSyncOutbox
       order,
       sequencer: options.sequencer,
       fragmentBytes: (size) => Math.max(MIN_FRAGMENT_BYTES, this.fragmentBytes(size)),
-      limits: options.isReleased ? { ...limits, ...RELEASED_LIMITS } : limits,
+      limits: { ...this.pathHints.limits, ...limits, ...options.isReleased && RELEASED_LIMITS },
       failureTimeoutMs,
-      usesFec: options.usesFec,
     }, this);
     this.#workload = new Workload(options, options.random);
   }

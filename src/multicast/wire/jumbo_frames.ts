@@ -7,7 +7,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 
 const ETHERNET_MTU_BYTES = 1500;
-const JUMBO_MTU_BYTES = 9000;
+export const JUMBO_MTU_BYTES = 9000;
 
 /** Room for the headers of IPv6 and UDP (48 bytes), and for the encryption of a closed group. */
 export const PACKET_OVERHEAD_BYTES = 100;

@@ -157,6 +157,7 @@ export class TransmissionRecorder implements GroupObserver {
     const frame = this.decoder.peekFrame(from, bytes);
     if (frame === null) return unlabelled(STATE_TRANSFER, "background");
     if (frame.kind === FrameKind.parity) return unlabelled("parity datagram", "message");
+    if (frame.kind === FrameKind.lossReport) return unlabelled("loss report", "background");
     // Most frames only acknowledge, and needn't be decoded a second time.
     const isBareAck = frame.kind === FrameKind.data && frame.kinds.length === 0;
     const pieces = isBareAck ? [] : this.decoder.read(from, bytes);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
+import { FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import {
   OrderSimulation,
   simulateOrder,
@@ -208,7 +209,6 @@ longTest("over long distances, FEC recovers occasional losses without retransmis
     messages,
     payloadBytes: 1000,
     maxDatagramBytes: 1232,
-    mtuBytes: 1500,
     intervalMinMs: 0.5,
     intervalMaxMs: 1,
     faultPeriodMs: 1e6,
@@ -229,6 +229,22 @@ longTest("over long distances, FEC recovers occasional losses without retransmis
   const soon = later.filter(([name, at]) => at - multicastAt.get(name)! < 1.5 * 2 * delayMs);
   assert.equal(later.length, 3 * (messages - 1000));
   assert.ok(soon.length > 0.98 * later.length, `${soon.length} of ${later.length}`);
+});
+
+Deno.test("with loopback's datagrams, the processes use its settings, and send no parities", () => {
+  const sendsParities = (options) => {
+    let isSent = false;
+    const faults = { ...NO_FAULTS, delayMinMs: 20, delayMeanMs: 20, lossRate: 0.1 };
+    const result = simulateOrder({ ...CALM, messages: 100, faults, ...options }, {
+      viewInstalled() {},
+      onSend: ({ bytes }) => isSent ||= bytes[2] === FrameKind.parity,
+    });
+    assert.deepEqual(findViolations("lamport", result), []);
+    return isSent;
+  };
+  assert.equal(sendsParities({}), true);
+  assert.equal(sendsParities({ maxDatagramBytes: 16_000 }), false);
+  assert.equal(sendsParities({ maxDatagramBytes: 16_000, bytesPerSecond: 1e6 }), true);
 });
 
 longTest("jumbo frames save datagrams, and a black hole for them loses no message", () => {

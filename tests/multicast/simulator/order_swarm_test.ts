@@ -3,7 +3,10 @@ import { ORDERS } from "../../../src/base/process.ts";
 import { GROUP_LIMITS } from "../../../src/multicast/protocol/limits.ts";
 import { COST_SCENARIOS } from "../../../src/multicast/simulator/cost_scenarios.ts";
 import { FAULT_TARGETS } from "../../../src/multicast/simulator/fault_targets.ts";
-import type { OrderSimulationOptions } from "../../../src/multicast/simulator/order_simulation_options.ts";
+import {
+  isOnLoopback,
+  type OrderSimulationOptions,
+} from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 
@@ -66,6 +69,7 @@ Deno.test("groups and loads of all sizes are drawn", () => {
   for (let size = 1; size <= 16; size++) assert.ok(sizes.has(size), `${size} processes`);
   assert.ok(RUNS.some(({ messages, intervalMaxMs }) => messages > 100 && intervalMaxMs === 0));
   assert.ok(RUNS.some(({ payloadBytes }) => payloadBytes === 0));
+  assert.ok(RUNS.filter(isOnLoopback).length > RUNS.length / 50);
   assert.ok(RUNS.some(({ payloadBytes, maxDatagramBytes }) => payloadBytes > maxDatagramBytes * 3));
 });
 
