@@ -142,7 +142,8 @@ export class NetworkRecorder implements GroupObserver {
   /** Returns the trace so far. */
   trace(): NetworkTrace {
     return {
-      flights: this.#flights.map((flight) => flight.toFlight()),
+      // The flight of a recovered piece is recorded only when it arrives.
+      flights: this.#flights.map((flight) => flight.toFlight()).sort((a, b) => a.sentAt - b.sentAt),
       left: this.#omittedCount,
       faults: [...this.#faults],
       healedAt: this.#healedAt,
