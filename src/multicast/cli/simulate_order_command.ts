@@ -3,6 +3,7 @@
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import {
+  CAMPAIGN_SHORT_HELP,
   campaignHelpParagraphs,
   runSimulateCommand,
 } from "../../simulation/cli/campaign_options.ts";
@@ -41,12 +42,7 @@ export const command: Command<SimulateOrderOptions> = {
       "--swarm to combine both. Exit code 3: a promised property was violated.",
     ],
     options: [
-      ["--runs", "Number of runs, or 'forever' (default: 1)"],
-      ["--seed", "Seed of the first run (default: a new one)"],
-      ["--bug", "Plant a bug; '--bug list' describes them"],
-      "--shrink",
-      ["--save", "Save the first run that fails, for --replay"],
-      ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+      ...CAMPAIGN_SHORT_HELP,
       "--order",
       "--peers",
       "--messages",

@@ -1,7 +1,7 @@
 /** `mpcomm simulate path`: simulates congestion control on a bottleneck path. */
 
 import type { Command } from "../../cli/command.ts";
-import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
+import { CAMPAIGN_SHORT_HELP, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { parser, type SimulatePathOptions } from "./path_knobs.ts";
 
@@ -20,12 +20,7 @@ export const command: Command<SimulatePathOptions> = {
   },
   shortHelp: {
     options: [
-      ["--runs", "Number of runs, or 'forever' (default: 1)"],
-      ["--seed", "Seed of the first run (default: a new one)"],
-      ["--bug", "Plant a bug; '--bug list' describes them"],
-      "--shrink",
-      ["--save", "Save the first run that fails, for --replay"],
-      ["--report", "Write an HTML report of that run, or else of the last one"],
+      ...CAMPAIGN_SHORT_HELP,
       "--bandwidth",
       "--delay",
       "--loss",

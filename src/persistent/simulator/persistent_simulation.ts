@@ -285,10 +285,6 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   // --- faults
 
-  override scheduleFaults(count: number, fault: () => void): void {
-    super.scheduleFaults(count, fault);
-  }
-
   #scheduleAllFaults(): void {
     const { faults } = this.options;
     this.scheduleFaults(faults.coordinatorCrashes, () => this.coordinatorGroup.crash());

@@ -2,7 +2,7 @@
 
 import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../text/table.ts";
-import type { Command } from "../../cli/command.ts";
+import type { Command, ShortHelpOption } from "../../cli/command.ts";
 import { maybe, type OutputOptions, toggle } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { word } from "../../cli/values/keywords.ts";
@@ -59,6 +59,16 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     ),
   };
 }
+
+/** The options of a campaign that the short help shows. */
+export const CAMPAIGN_SHORT_HELP: readonly ShortHelpOption[] = [
+  ["--runs", "Number of runs, or 'forever' (default: 1)"],
+  ["--seed", "Seed of the first run (default: a new one)"],
+  ["--bug", "Plant a bug; '--bug list' describes them"],
+  "--shrink",
+  ["--save", "Save the first run that fails, for --replay"],
+  ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+];
 
 /**
  * Returns the closing paragraphs of a campaign's help. `systemName` names the simulated system,

@@ -79,7 +79,7 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   }
 
   /** Schedules `count` faults at random times of the fault period. */
-  protected scheduleFaults(count: number, injectFault: () => void): void {
+  scheduleFaults(count: number, injectFault: () => void): void {
     for (let i = 0; i < count; i++) {
       this.time.at(this.random.between(0, this.options.faultPeriodMs), () => {
         if (!this.isHealed) injectFault();

@@ -2,6 +2,7 @@
 
 import type { Command } from "../../cli/command.ts";
 import {
+  CAMPAIGN_SHORT_HELP,
   campaignHelpParagraphs,
   runSimulateCommand,
 } from "../../simulation/cli/campaign_options.ts";
@@ -36,12 +37,7 @@ export const command: Command<SimulateTokenringOptions> = {
       "property was violated.",
     ],
     options: [
-      ["--runs", "Number of runs, or 'forever' (default: 1)"],
-      ["--seed", "Seed of the first run (default: a new one)"],
-      ["--bug", "Plant a bug; '--bug list' describes them"],
-      "--shrink",
-      ["--save", "Save the first run that fails, for --replay"],
-      ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+      ...CAMPAIGN_SHORT_HELP,
       "--peers",
       "--lease",
       "--loss",

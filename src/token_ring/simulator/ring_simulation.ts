@@ -206,10 +206,6 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   // --- used by the machines
 
-  override scheduleFaults(count: number, inject: () => void): void {
-    super.scheduleFaults(count, inject);
-  }
-
   /** Returns a request ID that is unique in this run. */
   nextRequestId(): number {
     return ++this.#lastRequestId;
