@@ -25,8 +25,8 @@ import type {
 
 /** The interval for resending datagrams, since some may be lost. */
 const ROUND_INTERVAL_MS: Millis = 500;
-/** The timeout for a process on this host to reply to a probe. */
-const REPLY_TIMEOUT_MS: Millis = 300;
+/** The timeout for a process on this host to reply to a probe, even if the host is busy. */
+const REPLY_TIMEOUT_MS: Millis = 2000;
 /**
  * A server that sends no greeting within this time is reported as an unrelated program. If the host
  * was merely busy and the greeting arrives later, the outcome is corrected.
