@@ -244,7 +244,11 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
    */
   #drawSwarmRun(seed: number): OrderSimulationOptions {
     const { "--payload": payload, "--datagram": datagram, "--peers": peers } = this.#options;
-    const swarmRun = drawOrderRun(seed, this.order);
+    const hasLinks = this.#topology !== null ||
+      (["--mtu", "--bandwidth", "--regions"] as const).some((flag) =>
+        this.#options[flag] !== undefined
+      );
+    const swarmRun = drawOrderRun(seed, this.order, !hasLinks);
     const processes = countPlannedProcesses(ORDER_KNOBS.apply(swarmRun, this.#options));
     if (processes > swarmRun.processes) return { ...withoutLimits(swarmRun), processes };
     if (payload === undefined && datagram === undefined && peers === undefined) return swarmRun;

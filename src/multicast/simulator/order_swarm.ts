@@ -71,8 +71,14 @@ const SCENARIO_SHARE = 0.2;
 /**
  * Draws a run from its seed. Times are rounded to microseconds and rates to thousandths, so that a
  * command line can express them exactly.
+ *
+ * @param mayUseLoopback False if the caller will give the run links with their own properties.
  */
-export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions {
+export function drawOrderRun(
+  seed: number,
+  order: Order,
+  mayUseLoopback = true,
+): OrderSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   if (random.chance(SCENARIO_SHARE)) {
     const scenario = random.pick(Object.values(COST_SCENARIOS));
@@ -80,10 +86,10 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
   }
   const largeRandom = new Random([seed, LARGE_GROUP_STREAM]);
   if (!largeRandom.chance(LARGE_GROUP_SHARE)) {
-    return drawGroupRun(seed, order, drawProcessCount(random), random);
+    return drawGroupRun(seed, order, drawProcessCount(random), random, mayUseLoopback);
   }
   const processes = GROUP_LIMITS.smallGroupSize + largeRandom.below(4);
-  const run = drawGroupRun(seed, order, processes, random);
+  const run = drawGroupRun(seed, order, processes, random, mayUseLoopback);
   const joins = run.failureTimeoutMs === null ? 0 : largeRandom.below(4);
   return { ...run, processes, joins, ...drawReleases(largeRandom) };
 }
@@ -93,6 +99,7 @@ function drawGroupRun(
   order: Order,
   processes: number,
   random: Random,
+  mayUseLoopback: boolean,
 ): OrderSimulationOptions {
   const load = drawLoad(random, processes);
   const limits = load.messages < 1000 && random.chance(0.5) ? drawLimits(random, load) : {};
@@ -131,7 +138,7 @@ function drawGroupRun(
   if (runWithMembership !== run && queueRandom.chance(STANDING_QUEUE_SHARE)) {
     return withStandingQueue(runWithMembership, queueRandom);
   }
-  const isOnLoopback = new Random([seed, LOOPBACK_STREAM]).chance(LOOPBACK_SHARE);
+  const isOnLoopback = mayUseLoopback && new Random([seed, LOOPBACK_STREAM]).chance(LOOPBACK_SHARE);
   return {
     ...runWithMembership,
     ...isOnLoopback

@@ -42,6 +42,18 @@ Deno.test("a command line can say exactly what a swarm has drawn", async () => {
   }
 });
 
+Deno.test("a swarm draws loopback's datagrams only if no option describes the links", async () => {
+  const drawsLoopback = async (options) => {
+    const { plan } = await planOf(`mpcomm simulate order --swarm ${options}`);
+    const runs = Array.from({ length: 200 }, (_, seed) => plan.getRunOptions(seed));
+    return runs.some(({ maxDatagramBytes }) => maxDatagramBytes > 1400);
+  };
+  assert.equal(await drawsLoopback("--loss 1%"), true);
+  for (const options of ["--mtu 1500", "--bandwidth 1Mbit", "--topology aws-2020"]) {
+    assert.equal(await drawsLoopback(options), false, options);
+  }
+});
+
 Deno.test("options beside --swarm count more than what is drawn, in the replay too", async () => {
   const { plan } = await planOf(
     "mpcomm simulate order --swarm --order none --peers 7 --loss 0% --partition-mode isolate " +
