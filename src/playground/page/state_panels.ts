@@ -2,7 +2,7 @@
 
 import { propertyTitle } from "../../base/property_title.ts";
 import { capitalize } from "../../report/model/formats.ts";
-import { h, sectionElement } from "../../report/page/elements.ts";
+import { h, sectionElement, tableRow } from "../../report/page/elements.ts";
 import { createOutcomeMark } from "../../report/page/verdict/outcome_mark.ts";
 import { computeBalance } from "../model/account.ts";
 import { findMessageTexts, hasAccount } from "../model/lessons.ts";
@@ -171,8 +171,6 @@ export function verdictsPanel(player: Player): HTMLElement {
   const verdictRows = h("tbody");
   const measureRows = h("tbody");
   const witnesses = h("ul", { class: "witnesses" });
-  const row = (title: string, cells: readonly (Node | string)[]) =>
-    h("tr", {}, h("th", { scope: "row" }, title), ...cells.map((cell) => h("td", {}, cell)));
   player.onFrame(({ scenario, snapshots, isOver }) => {
     const names = nameRuns(scenario);
     syncChildren(head, ["", ...names], (name) => h(name === "" ? "td" : "th", {}, name));
@@ -190,7 +188,10 @@ export function verdictsPanel(player: Player): HTMLElement {
       verdictRows,
       rows,
       ({ property, verdicts }) =>
-        row(propertyTitle(property), verdicts.map((verdict) => renderVerdict(verdict, isOver))),
+        tableRow(
+          propertyTitle(property),
+          verdicts.map((verdict) => renderVerdict(verdict, isOver)),
+        ),
     );
     const valuesByRun = snapshots.map(({ measures }) => new Map(measures));
     const measureNames = new Set(valuesByRun.flatMap((values) => [...values.keys()]));
@@ -198,7 +199,7 @@ export function verdictsPanel(player: Player): HTMLElement {
       name,
       values: valuesByRun.map((values) => values.get(name) ?? "–"),
     }));
-    syncChildren(measureRows, measures, ({ name, values }) => row(name, values));
+    syncChildren(measureRows, measures, ({ name, values }) => tableRow(name, values));
     syncChildren(witnesses, listWitnesses(snapshots, names), (text) => h("li", {}, text));
   });
   return sectionElement(

@@ -1,7 +1,7 @@
 /** A chart that is redrawn when its width changes, with a table of the same data. */
 
 import type { Plot } from "@observablehq/plot";
-import { h, scrollBox, svgElement } from "./elements.ts";
+import { captionedTable, h, scrollBox, svgElement } from "./elements.ts";
 
 /** The stepper's position in a chart. */
 interface ChartCursor {
@@ -151,21 +151,9 @@ export function dataTable(
     column === 0
       ? h("th", { scope: "row", ...cellAttributes(column) }, text)
       : h("td", cellAttributes(column), text);
-  return h(
-    "table",
-    { class: "data" },
-    h("caption", { class: "visually-hidden" }, caption),
-    h(
-      "thead",
-      {},
-      h(
-        "tr",
-        {},
-        ...header.map((name, i) => h("th", { scope: "col", ...cellAttributes(i) }, name)),
-      ),
-    ),
-    h("tbody", {}, ...rows.map((row) => h("tr", {}, ...row.map(cell)))),
-  );
+  const titles = header.map((name, i) => h("th", { scope: "col", ...cellAttributes(i) }, name));
+  const body = h("tbody", {}, ...rows.map((row) => h("tr", {}, ...row.map(cell))));
+  return captionedTable("data", caption, h("thead", {}, h("tr", {}, ...titles)), body);
 }
 
 /** Matches a number with an optional margin of error, unit and check mark, or an empty cell. */

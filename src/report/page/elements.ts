@@ -59,6 +59,27 @@ export function scrollBox(label: string, content: Child, className = ""): HTMLEl
   return h("div", attributes, content);
 }
 
+/** Creates the head of a table from the titles of its columns. */
+export function tableHead(titles: readonly string[]): HTMLTableSectionElement {
+  return h("thead", {}, h("tr", {}, ...titles.map((title) => h("th", { scope: "col" }, title))));
+}
+
+/** Creates a row of a table, whose first cell is its header. */
+export function tableRow(header: Child, cells: readonly Child[]): HTMLTableRowElement {
+  const dataCells = cells.map((cell) => h("td", {}, cell));
+  return h("tr", {}, h("th", { scope: "row" }, header), ...dataCells);
+}
+
+/** Creates a table with a caption that only screen readers get. */
+export function captionedTable(
+  className: string,
+  caption: string,
+  ...sections: readonly HTMLElement[]
+): HTMLTableElement {
+  const captionElement = h("caption", { class: "visually-hidden" }, caption);
+  return h("table", { class: className }, captionElement, ...sections);
+}
+
 /** Calls back once, when the element is in the document and has a size, so that it can scroll. */
 export function whenLaidOut(element: HTMLElement, callback: () => void): void {
   const observer = new ResizeObserver(() => {

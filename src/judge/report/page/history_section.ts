@@ -1,7 +1,14 @@
 /** The section of `judge`'s report: a history's verdict and timelines, and a table to choose one. */
 
 import { formatInteger } from "../../../base/plural.ts";
-import { type Child, h, sectionElement, whenLaidOut } from "../../../report/page/elements.ts";
+import {
+  captionedTable,
+  type Child,
+  h,
+  sectionElement,
+  tableHead,
+  whenLaidOut,
+} from "../../../report/page/elements.ts";
 import type { PageContext } from "../../../report/page/section.ts";
 import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
 import { createViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
@@ -79,19 +86,10 @@ function createChooser(
     for (const [i, row] of rows.entries()) row.ariaCurrent = i === index ? "true" : null;
     show(histories[index]!);
   };
-  const header = ["history", ...hasSeveralModels ? ["model"] : [], "verdict"]
-    .map((name) => h("th", { scope: "col" }, name));
-  const box = h(
-    "div",
-    { class: "history-list" },
-    h(
-      "table",
-      { class: "data" },
-      h("caption", { class: "visually-hidden" }, "The histories. Select one to draw it."),
-      h("thead", {}, h("tr", {}, ...header)),
-      h("tbody", {}, ...rows),
-    ),
-  );
+  const head = tableHead(["history", ...hasSeveralModels ? ["model"] : [], "verdict"]);
+  const caption = "The histories. Select one to draw it.";
+  const table = captionedTable("data", caption, head, h("tbody", {}, ...rows));
+  const box = h("div", { class: "history-list" }, table);
   const groups = OUTCOMES_WORST_FIRST
     .map((outcome) => histories.filter((history) => history.outcome === outcome))
     .filter((group) => group.length > 0);

@@ -9,7 +9,7 @@ import {
   memberNames,
 } from "../../model/view_change_text.ts";
 import type { ReportedView } from "../../report_data.ts";
-import { h, scrollBox } from "../elements.ts";
+import { h, scrollBox, tableHead, tableRow } from "../elements.ts";
 
 const HEADER = ["view", "installed at", "members", "change", "longest stall", "delayed messages"];
 
@@ -32,28 +32,21 @@ export function createViewsTable(
       class: "link",
       onclick: () => goToTime(installedAt),
     }, formatMillis(installedAt));
-    return h(
-      "tr",
-      {},
-      h("th", { scope: "row" }, String(view.number)),
-      h("td", {}, installedAtCell),
-      h("td", {}, memberNames(view, names)),
-      h("td", {}, changes.length === 0 ? "–" : changes.join(", ")),
-      h("td", {}, cost === null ? "–" : formatMillis(cost.stallMs)),
-      h(
-        "td",
-        {},
-        cost === null || cost.waitingMessages === 0
-          ? "–"
-          : `${plural(cost.waitingMessages, "message")}, up to ${formatMillis(cost.longestWaitMs)}`,
-      ),
-    );
+    return tableRow(String(view.number), [
+      installedAtCell,
+      memberNames(view, names),
+      changes.length === 0 ? "–" : changes.join(", "),
+      cost === null ? "–" : formatMillis(cost.stallMs),
+      cost === null || cost.waitingMessages === 0
+        ? "–"
+        : `${plural(cost.waitingMessages, "message")}, up to ${formatMillis(cost.longestWaitMs)}`,
+    ]);
   };
   const table = h(
     "table",
     {},
     h("caption", {}, "Views of the group"),
-    h("thead", {}, h("tr", {}, ...HEADER.map((name) => h("th", { scope: "col" }, name)))),
+    tableHead(HEADER),
     h("tbody", {}, ...views.map(createRow)),
   );
   return [scrollBox("Views of the group", table, "diagram-views")];

@@ -6,7 +6,7 @@ import type { LiveProgress, LiveRunStart, LiveVerdict } from "../../live_message
 import { formatCount } from "../../model/formats.ts";
 import { findPromisedOrder } from "../../model/order_promise.ts";
 import { promisedProperties, REPORTED_PROPERTIES, type RunSummary } from "../../run_event.ts";
-import { h, scrollBox } from "../elements.ts";
+import { h, scrollBox, tableHead } from "../elements.ts";
 import { createOutcomeMark } from "../verdict/outcome_mark.ts";
 
 interface OrderRow {
@@ -22,22 +22,11 @@ interface OrderRow {
 
 /** A table with a row for each order. */
 export class LiveOrdersTable {
-  readonly element: HTMLElement;
-  readonly #table = h("table", { class: "live-orders" });
-  readonly #head: HTMLElement;
+  readonly #head = tableHead(["order", "progress", "out of order", "promised"]);
+  readonly #table = h("table", { class: "live-orders" }, this.#head);
+  readonly element: HTMLElement = scrollBox("Orders", this.#table);
   #rows: readonly OrderRow[] = [];
   #currentIndex = -1;
-
-  constructor() {
-    const columnNames = ["order", "progress", "out of order", "promised"];
-    this.#head = h(
-      "thead",
-      {},
-      h("tr", {}, ...columnNames.map((name) => h("th", { scope: "col" }, name))),
-    );
-    this.#table.append(this.#head);
-    this.element = scrollBox("Orders", this.#table);
-  }
 
   /** Lists the orders of a new experiment. */
   reset(orders: readonly string[]): void {

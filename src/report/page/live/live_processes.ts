@@ -3,7 +3,7 @@
 import type { LiveMember } from "../../live_message.ts";
 import type { LiveRun } from "../../live_run.ts";
 import { formatCount } from "../../model/formats.ts";
-import { h, scrollBox } from "../elements.ts";
+import { h, scrollBox, tableHead } from "../elements.ts";
 
 /** The cells of a process's row that change during a run. */
 interface ProcessRow {
@@ -20,12 +20,9 @@ export class LiveProcessesTable {
   #rows: ProcessRow[] = [];
 
   constructor() {
-    const columnNames = ["process", "region", "multicast", "received", "delivered"];
-    const head = h("tr", {}, ...columnNames.map((name) => h("th", { scope: "col" }, name)));
-    this.element = scrollBox(
-      "Processes",
-      h("table", { class: "live-processes" }, h("thead", {}, head), this.#body),
-    );
+    const head = tableHead(["process", "region", "multicast", "received", "delivered"]);
+    const table = h("table", { class: "live-processes" }, head, this.#body);
+    this.element = scrollBox("Processes", table);
   }
 
   /** Shows the processes registered so far. They are numbered only when the run starts. */

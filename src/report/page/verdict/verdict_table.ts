@@ -14,7 +14,7 @@ import {
   REPORTED_PROPERTIES,
   type RunSummary,
 } from "../../run_event.ts";
-import { type Child, h, scrollBox, sectionElement } from "../elements.ts";
+import { captionedTable, type Child, h, scrollBox, sectionElement, tableRow } from "../elements.ts";
 import { nameRuns } from "../labels.ts";
 import { getEventIndex } from "../page_data.ts";
 import type { LoadedRun, PageContext } from "../section.ts";
@@ -50,11 +50,11 @@ function describeMarks(runReports: readonly MulticastRunReport[]): string {
 export function createVerdictTable(runReports: readonly MulticastRunReport[]): HTMLElement {
   const runs = runReports.map(({ summary }) => summary);
   const names = nameRuns(runReports);
-  const table = h(
-    "table",
-    { class: "verdicts" },
-    h("caption", { class: "visually-hidden" }, "Comparison of the runs"),
-    h("thead", {}, row("td", "", names.map((name) => h("th", { scope: "col" }, name)))),
+  const titles = names.map((name) => h("th", { scope: "col" }, name));
+  const table = captionedTable(
+    "verdicts",
+    "Comparison of the runs",
+    h("thead", {}, h("tr", {}, h("td"), ...titles)),
     h("tbody", {}, ...countRows(runs)),
     h("tbody", {}, ...propertyRows(runReports)),
     h("tbody", {}, ...costRows(runs)),
@@ -70,18 +70,14 @@ export function createVerdictTable(runReports: readonly MulticastRunReport[]): H
 
 function countRows(runs: readonly RunSummary[]): HTMLElement[] {
   return [
-    metricRow("messages", runs, ({ messages }) => formatCount(messages)),
-    metricRow("rounds", runs, ({ rounds }) => formatCount(rounds)),
-    metricRow(
-      "rounds out of order",
-      runs,
-      disorderCell,
-    ),
-    metricRow("lost", runs, (run) => highlightCount(permanentlyLost(run), mayBePending(run))),
+    tableRow("messages", runs.map(({ messages }) => formatCount(messages))),
+    tableRow("rounds", runs.map(({ rounds }) => formatCount(rounds))),
+    tableRow("rounds out of order", runs.map(disorderCell)),
+    tableRow("lost", runs.map((run) => highlightCount(permanentlyLost(run), mayBePending(run)))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
-      ? [metricRow("still undelivered", runs, ({ undelivered = 0 }) => formatCount(undelivered))]
+      ? [tableRow("still undelivered", runs.map(({ undelivered = 0 }) => formatCount(undelivered)))]
       : []),
-    metricRow("duplicated", runs, ({ duplicated }) => highlightCount(duplicated)),
+    tableRow("duplicated", runs.map(({ duplicated }) => highlightCount(duplicated))),
   ];
 }
 
@@ -103,11 +99,10 @@ function propertyRows(runReports: readonly MulticastRunReport[]): HTMLElement[] 
     verdicts.map(({ property }) => property)
   );
   return [...new Set([...REPORTED_PROPERTIES, ...checkedProperties])].map((property) =>
-    row(
-      "th",
+    tableRow(
       h("span", { title: DESCRIPTIONS[property] ?? property }, propertyTitle(property)),
       runReports.map(({ verdicts }) =>
-        h("td", {}, verdictCell(verdicts.find((verdict) => verdict.property === property)))
+        verdictCell(verdicts.find((verdict) => verdict.property === property))
       ),
     )
   );
@@ -133,7 +128,7 @@ function costRows(runs: readonly RunSummary[]): HTMLElement[] {
     name: string,
     isKnown: (run: RunSummary) => boolean,
     cell: (run: RunSummary) => string,
-  ): HTMLElement[] => runs.some(isKnown) ? [metricRow(name, runs, cell)] : [];
+  ): HTMLElement[] => runs.some(isKnown) ? [tableRow(name, runs.map(cell))] : [];
   const hasLastDelivery = runs.some(({ latencyOf }) => latencyOf === "last-delivery");
   const latencyName = hasLastDelivery ? "latency" : "own delivery";
   const hasLatency = ({ latencyMs }: RunSummary) => latencyMs !== null;
@@ -198,18 +193,6 @@ function describeTerms(runs: readonly RunSummary[]): string {
     sentences.push("No logs were kept, so some values are unknown (–).");
   }
   return sentences.join(" ");
-}
-
-function metricRow(
-  name: Child,
-  runs: readonly RunSummary[],
-  cell: (run: RunSummary) => Child,
-): HTMLElement {
-  return row("th", name, runs.map((run) => h("td", {}, cell(run))));
-}
-
-function row(labelTag: "th" | "td", name: Child, valueCells: readonly HTMLElement[]): HTMLElement {
-  return h("tr", {}, h(labelTag, labelTag === "th" ? { scope: "row" } : {}, name), ...valueCells);
 }
 
 /** Highlights a non-zero count, unless `isAllowed` is true. */
