@@ -4,12 +4,11 @@
  */
 
 import { plural } from "../../../base/plural.ts";
-import { propertyTitle } from "../../../base/property_title.ts";
 import { capitalize, formatCount } from "../../model/formats.ts";
 import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
 import type { Excerpt, PropertyVerdict, ReportedRun } from "../../simulated_run.ts";
-import { h, scrollBox } from "../elements.ts";
-import { createOutcomeMark } from "../verdict/outcome_mark.ts";
+import { h } from "../elements.ts";
+import { createPropertyTable, type PropertyRow } from "../verdict/property_table.ts";
 import { createViolationBanner, describeViolation } from "../verdict/violation_banner.ts";
 
 /** For each property, a function that shows its violation. */
@@ -43,7 +42,7 @@ export function createRunVerdict(run: ReportedRun, links: ViolationLinks): HTMLE
     "div",
     { id: "verdict" },
     h("h3", {}, describeViolationCount(violated)),
-    scrollBox("Properties", propertyTable(run.properties, links)),
+    createPropertyTable(run.properties.toSorted(violatedFirst).map((entry) => toRow(entry, links))),
     ...(run.counts.length === 0 ? [] : [countList(run.counts)]),
   );
 }
@@ -65,58 +64,15 @@ function describeViolationCount(violated: readonly PropertyVerdict[]): string {
   return parts.join(", and ");
 }
 
-function propertyTable(
-  properties: readonly PropertyVerdict[],
-  links: ViolationLinks,
-): HTMLElement {
-  return h(
-    "table",
-    { class: "data properties" },
-    h("caption", { class: "visually-hidden" }, "The properties and their verdicts"),
-    h(
-      "thead",
-      {},
-      h(
-        "tr",
-        {},
-        ...["property", "verdict", "meaning"].map((name) => h("th", { scope: "col" }, name)),
-      ),
-    ),
-    h(
-      "tbody",
-      {},
-      ...[...properties].sort(violatedFirst).map((entry) =>
-        propertyRow(entry, links.get(entry.property))
-      ),
-    ),
-  );
-}
-
 function violatedFirst(a: PropertyVerdict, b: PropertyVerdict): number {
   return Number(a.sentence === null) - Number(b.sentence === null);
 }
 
-function propertyRow(
-  { property, description, isPromised, sentence }: PropertyVerdict,
-  showViolation: (() => void) | undefined,
-): HTMLElement {
-  return h(
-    "tr",
-    { "data-property": property },
-    h("th", { scope: "row" }, propertyTitle(property)),
-    h(
-      "td",
-      {},
-      createOutcomeMark(sentence === null ? "holds" : "violated", isPromised),
-      isPromised ? null : h("span", { class: "promise" }, " (not promised)"),
-    ),
-    h(
-      "td",
-      {},
-      description === "" ? null : h("span", { class: "muted" }, `${description}. `),
-      sentence === null ? null : createWitnessLink(`${capitalize(sentence)}.`, showViolation),
-    ),
-  );
+function toRow(verdict: PropertyVerdict, links: ViolationLinks): PropertyRow {
+  const { property, sentence } = verdict;
+  if (sentence === null) return { ...verdict, outcome: "holds", evidence: null };
+  const evidence = createWitnessLink(`${capitalize(sentence)}.`, links.get(property));
+  return { ...verdict, outcome: "violated", evidence };
 }
 
 /** Shows the description of a violation, as a button if the timeline can show it. */

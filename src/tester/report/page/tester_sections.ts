@@ -16,7 +16,7 @@ import { h, scrollBox, sectionElement } from "../../../report/page/elements.ts";
 import type { PageContext, Section } from "../../../report/page/section.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
-import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
+import { createPropertyTable } from "../../../report/page/verdict/property_table.ts";
 import { createViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
 import { listQuotedWords, requestTable } from "../run_summary.ts";
 import type { TestRunReport } from "../test_run_report.ts";
@@ -166,41 +166,16 @@ function createEvidence(details: readonly string[], words: readonly string[]): H
 
 function propertySection(testRun: TestRunReport): HTMLElement {
   const { findings, reason } = testRun;
-  const rows = findings.map(({ property, description, isPromised, outcome, sentence }) =>
-    h(
-      "tr",
-      { "data-property": property },
-      h("th", { scope: "row" }, propertyTitle(property)),
-      h(
-        "td",
-        {},
-        createOutcomeMark(outcome, isPromised),
-        isPromised ? null : h("span", { class: "promise" }, " (not promised)"),
-      ),
-      h(
-        "td",
-        {},
-        h("span", { class: "muted" }, `${description}. `),
-        sentence === null || property === reason
-          ? null
-          : `${outcome === "violated" ? `✗ ${sentence}` : capitalize(sentence)}.`,
-      ),
-    )
-  );
-  const header = ["property", "verdict", "meaning"].map((name) => h("th", { scope: "col" }, name));
+  const rows = findings.map(({ sentence, ...finding }) => ({
+    ...finding,
+    evidence: sentence === null || finding.property === reason
+      ? null
+      : `${finding.outcome === "violated" ? `✗ ${sentence}` : capitalize(sentence)}.`,
+  }));
   return sectionElement(
     "properties",
     "Properties",
-    scrollBox(
-      "Properties",
-      h(
-        "table",
-        { class: "data properties" },
-        h("caption", { class: "visually-hidden" }, "The properties and their verdicts"),
-        h("thead", {}, h("tr", {}, ...header)),
-        h("tbody", {}, ...rows),
-      ),
-    ),
+    createPropertyTable(rows),
     reason === null ? null : createPacketStats(testRun),
   );
 }
