@@ -1,9 +1,8 @@
 /** The menu of a machine or a link. Time stops while it is open. */
 
-import { h } from "../../report/page/elements.ts";
+import { button, h } from "../../report/page/elements.ts";
 import type { Action } from "../model/actions.ts";
 import type { Player } from "./player.ts";
-import { button } from "./widgets.ts";
 
 const SCREEN_MARGIN_PX = 8;
 

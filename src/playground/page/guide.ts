@@ -1,11 +1,11 @@
 /** The bar above the map: a scene's introduction, or the guidance of a lesson or a challenge. */
 
-import { h } from "../../report/page/elements.ts";
+import { button, h, linkButton } from "../../report/page/elements.ts";
 import { exerciseScenario, type Guidance, type Layout, type Tutor } from "../model/guidance.ts";
 import { formatScenario, type Scenario, SCENES } from "../model/scenario.ts";
 import { COURSE, type CourseEntry } from "./course.ts";
 import type { Frame, Player } from "./player.ts";
-import { button, prefersReducedMotion, setText } from "./widgets.ts";
+import { prefersReducedMotion, setText } from "./widgets.ts";
 
 interface Attempt {
   readonly exercise: CourseEntry;
@@ -18,7 +18,7 @@ export class Guide {
   readonly #title = h("strong", { "aria-live": "polite" });
   readonly #text = h("p", { "aria-live": "polite", tabindex: -1 });
   readonly #previousButton = button("Previous", () => this.#goBack());
-  readonly #startOverButton = button("Start over", () => this.#startOver());
+  readonly #startOverButton = linkButton("Start over", () => this.#startOver());
   /** It is never replaced, so that it keeps the keyboard focus from step to step. */
   readonly #continueButton = button("Continue", () => this.#continue());
   #attempt: Attempt | null = null;
@@ -30,7 +30,6 @@ export class Guide {
     this.#player = player;
     this.#previousButton.className = "link previous";
     this.#previousButton.title = "Go back to the previous explanation";
-    this.#startOverButton.className = "link";
     this.#continueButton.className = "primary continue";
     this.element = h(
       "div",

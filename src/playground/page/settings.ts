@@ -3,7 +3,7 @@
 import { GRAPH_SHAPES } from "../../base/graph_shape.ts";
 import { ORDER_TEXTS } from "../../base/order_texts.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
-import { h, sectionElement } from "../../report/page/elements.ts";
+import { button, h, sectionElement } from "../../report/page/elements.ts";
 import {
   countMachines,
   listBugs,
@@ -14,7 +14,7 @@ import {
   regionOf,
 } from "../model/scenario.ts";
 import type { Frame, Player } from "./player.ts";
-import { button, dropdown, onSettings, replaceControls } from "./widgets.ts";
+import { dropdown, onSettings, replaceControls } from "./widgets.ts";
 
 const LOSS_RATES = [0, 0.01, 0.05, 0.1, 0.2, 0.3, 0.5];
 

@@ -1,11 +1,10 @@
 /** The scenario as a link and as a command line. */
 
-import { h, sectionElement } from "../../report/page/elements.ts";
+import { button, h, sectionElement } from "../../report/page/elements.ts";
 import { copyText } from "../../report/page/provenance_section.ts";
 import type { Timeline } from "../model/run_state.ts";
 import { EMPTY_PLAN } from "../model/scenario.ts";
 import type { Player } from "./player.ts";
-import { button } from "./widgets.ts";
 
 export function sharePanel(player: Player): HTMLElement {
   const link = h("code", { id: "link" });

@@ -1,12 +1,12 @@
 /** Play, pause, step and scrub, and a line that says what has just happened. */
 
 import { formatSeconds } from "../../base/format_seconds.ts";
-import { h } from "../../report/page/elements.ts";
+import { button, h } from "../../report/page/elements.ts";
 import { listLatestSteps, type Timeline } from "../model/run_state.ts";
 import { SCENES } from "../model/scenario.ts";
 import type { Guide } from "./guide.ts";
 import type { Player } from "./player.ts";
-import { button, dropdown, setText } from "./widgets.ts";
+import { dropdown, setText } from "./widgets.ts";
 
 const SPEEDS = [0.25, 0.5, 1, 2, 4, 10];
 

@@ -7,10 +7,6 @@ import type { Chip } from "../model/run_state.ts";
 import { EMPTY_PLAN, formatScenario } from "../model/scenario.ts";
 import type { Frame, Player } from "./player.ts";
 
-export function button(label: string, onclick: () => void): HTMLButtonElement {
-  return h("button", { type: "button", onclick }, label);
-}
-
 /** Creates a labelled drop-down list. */
 export function dropdown(
   label: string,

@@ -38,6 +38,24 @@ export function svgElement(
   return element;
 }
 
+export function button(text: string, onclick: () => void): HTMLButtonElement {
+  return h("button", { type: "button", onclick }, text);
+}
+
+/** Creates a button whose text is a symbol or too short. `label` says what it does. */
+export function labelledButton(
+  text: string,
+  label: string,
+  onclick: () => void,
+): HTMLButtonElement {
+  return h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
+}
+
+/** Creates a button that looks like a link. */
+export function linkButton(text: string, onclick: () => void): HTMLButtonElement {
+  return h("button", { type: "button", class: "link", onclick }, text);
+}
+
 /** Creates a section of the page with its heading. `id` is the anchor for links to the section. */
 export function sectionElement(
   id: string,

@@ -1,6 +1,6 @@
 /** The section that describes how the report was made, with the command that recreates it. */
 
-import { type Child, h, sectionElement } from "./elements.ts";
+import { button, type Child, h, sectionElement } from "./elements.ts";
 import type { PageContext } from "./section.ts";
 
 export function provenanceSection({ report }: PageContext): HTMLElement {
@@ -42,7 +42,7 @@ function commandElements(command: string): Child[] {
       "div",
       { class: "command" },
       h("pre", {}, code),
-      h("button", { type: "button", onclick: () => void copyText(code, status) }, "Copy"),
+      button("Copy", () => void copyText(code, status)),
       status,
     ),
   ];

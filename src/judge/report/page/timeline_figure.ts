@@ -2,7 +2,7 @@
 
 import { plural } from "../../../base/plural.ts";
 import { collapsibleTable, dataTable } from "../../../report/page/chart.ts";
-import { h, whenLaidOut } from "../../../report/page/elements.ts";
+import { h, linkButton, whenLaidOut } from "../../../report/page/elements.ts";
 import type { Timeline } from "../../history/timeline.ts";
 import { drawTimeline, withNoun } from "./timeline_drawing.ts";
 
@@ -116,8 +116,7 @@ function createWitnessLinks(
   if (witness.length === 0) return null;
   const links = witness.map((i) => {
     const { client, label } = operations[i]!;
-    const attributes = { type: "button", class: "link", onclick: () => goTo(i) };
-    return h("button", attributes, `${withNoun("client", client)}: ${label}`);
+    return linkButton(`${withNoun("client", client)}: ${label}`, () => goTo(i));
   });
   return h("p", { class: "legend history-links" }, "Go to the conflict:", ...links);
 }

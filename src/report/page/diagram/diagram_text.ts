@@ -18,7 +18,7 @@ import {
 import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
 import { formatRunTitle } from "../../run_event.ts";
-import { h } from "../elements.ts";
+import { h, linkButton } from "../elements.ts";
 import { KEY_HELP } from "./keyboard.ts";
 
 const CLICK_HINT =
@@ -88,16 +88,7 @@ export function createFaultList(
       ? []
       : [{ text: `The network healed at ${formatMillis(healedAt)}`, at: healedAt }]),
   ].sort((a, b) => a.at - b.at);
-  const createItem = ({ text, at }: { text: string; at: number }) =>
-    h("li", {}, h("button", { type: "button", class: "link", onclick: () => goTo(at) }, text));
-  return [h(
-    "details",
-    { class: "diagram-faults" },
-    h(
-      "summary",
-      {},
-      `Faults (${faults.length})`,
-    ),
-    h("ol", {}, ...items.map(createItem)),
-  )];
+  const links = items.map(({ text, at }) => h("li", {}, linkButton(text, () => goTo(at))));
+  const summary = h("summary", {}, `Faults (${faults.length})`);
+  return [h("details", { class: "diagram-faults" }, summary, h("ol", {}, ...links))];
 }

@@ -1,7 +1,7 @@
 /** The form that filters processes and messages. */
 
 import { MessageFilter } from "../../model/message_filter.ts";
-import { h } from "../elements.ts";
+import { button, h } from "../elements.ts";
 
 export interface Filter {
   readonly hiddenProcesses: ReadonlySet<number>;
@@ -106,17 +106,12 @@ export class FilterForm {
   }
 
   #createButtons(): HTMLElement {
-    const allProcesses = () => this.#choices.labels.map((_, process) => process);
     return h(
       "span",
       {},
-      h("button", { type: "button", onclick: () => this.#setHiddenProcesses(new Set()) }, "All"),
+      button("All", () => this.#setHiddenProcesses(new Set())),
       " ",
-      h(
-        "button",
-        { type: "button", onclick: () => this.#setHiddenProcesses(new Set(allProcesses())) },
-        "None",
-      ),
+      button("None", () => this.#setHiddenProcesses(new Set(this.#choices.labels.keys()))),
     );
   }
 

@@ -14,7 +14,7 @@ import { findHoldBacks, type HoldBackLane } from "../../model/hold_backs.ts";
 import { type LaneLayout, layOutLanes } from "../../model/lane_layout.ts";
 import { MessageFilter } from "../../model/message_filter.ts";
 import { filterScene, type Scene } from "../../model/scene.ts";
-import { h } from "../elements.ts";
+import { h, linkButton } from "../elements.ts";
 import { type FilterChoices, FilterForm, NO_FILTER } from "./filter_form.ts";
 
 /** A note that the diagram shows an excerpt, with a button that shows everything. */
@@ -23,11 +23,7 @@ class ExcerptNote {
   readonly #text = h("span");
 
   constructor(showEverything: () => void) {
-    const button = h(
-      "button",
-      { type: "button", class: "link", onclick: showEverything },
-      "Show everything",
-    );
+    const button = linkButton("Show everything", showEverything);
     this.element = h("p", { class: "diagram-excerpt", hidden: true }, this.#text, " ", button);
   }
 

@@ -3,7 +3,7 @@
 import { formatList } from "../../../base/plural.ts";
 import type { AxisKind } from "../../model/axis.ts";
 import type { Scene } from "../../model/scene.ts";
-import { h } from "../elements.ts";
+import { button, h, labelledButton } from "../elements.ts";
 
 export interface ToolbarListener {
   setAxis(kind: AxisKind): void;
@@ -29,18 +29,19 @@ export class Toolbar {
   readonly #dimLabel = h("label", { class: "diagram-group", hidden: true });
 
   constructor(listener: ToolbarListener) {
-    const button = (text: string, label: string, onclick: () => void) =>
-      h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
-    this.#axisButtons = new Map(AXES.map(([kind, text]) => [
-      kind,
-      h("button", { type: "button", onclick: () => listener.setAxis(kind) }, text),
-    ]));
+    this.#axisButtons = new Map(
+      AXES.map(([kind, text]) => [kind, button(text, () => listener.setAxis(kind))]),
+    );
     this.#violationButtons = h(
       "span",
       { class: "diagram-group", role: "group", "aria-label": "Examples of violations" },
-      button("◀", "Show the previous example of a violation", () => listener.showViolation(-1)),
+      labelledButton(
+        "◀",
+        "Show the previous example of a violation",
+        () => listener.showViolation(-1),
+      ),
       h("span", { class: "alarm", title: VIOLATION_EXAMPLES_TOOLTIP }, "✗ examples"),
-      button("▶", "Show the next example of a violation", () => listener.showViolation(1)),
+      labelledButton("▶", "Show the next example of a violation", () => listener.showViolation(1)),
     );
     this.#dimCheckbox.onchange = () => listener.setDimming(this.isDimming);
     this.element = h(
@@ -54,9 +55,9 @@ export class Toolbar {
       h(
         "span",
         { class: "diagram-group", role: "group", "aria-label": "Zoom" },
-        button("−", "Zoom out", () => listener.zoom(2)),
-        button("+", "Zoom in", () => listener.zoom(0.5)),
-        button("Whole run", "Show the whole run", () => listener.showAll()),
+        labelledButton("−", "Zoom out", () => listener.zoom(2)),
+        labelledButton("+", "Zoom in", () => listener.zoom(0.5)),
+        labelledButton("Whole run", "Show the whole run", () => listener.showAll()),
       ),
       this.#violationButtons,
       this.#dimLabel,
@@ -83,12 +84,12 @@ export class Toolbar {
   /** Updates the buttons for an axis and a run. */
   show(axis: AxisKind, { axes, sharesClock, violations }: Scene): void {
     for (const [kind, text] of AXES) {
-      const button = this.#axisButtons.get(kind)!;
-      button.setAttribute("aria-pressed", String(kind === axis));
+      const axisButton = this.#axisButtons.get(kind)!;
+      axisButton.setAttribute("aria-pressed", String(kind === axis));
       if (kind === "time") {
-        button.disabled = axes.time === null;
-        button.textContent = axes.time === null || sharesClock ? text : `${text} ⚠`;
-        button.title = button.disabled
+        axisButton.disabled = axes.time === null;
+        axisButton.textContent = axes.time === null || sharesClock ? text : `${text} ⚠`;
+        axisButton.title = axisButton.disabled
           ? "Some events in the logs have no time"
           : sharesClock
           ? ""

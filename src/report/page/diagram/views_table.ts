@@ -9,7 +9,7 @@ import {
   memberNames,
 } from "../../model/view_change_text.ts";
 import type { ReportedView } from "../../report_data.ts";
-import { h, scrollBox, tableHead, tableRow } from "../elements.ts";
+import { h, linkButton, scrollBox, tableHead, tableRow } from "../elements.ts";
 
 const HEADER = ["view", "installed at", "members", "change", "longest stall", "delayed messages"];
 
@@ -27,11 +27,9 @@ export function createViewsTable(
     const installedAt = Math.min(...view.installations.map((installation) => installation.at));
     const changes = describeMembershipChanges(view, views, names);
     const cost = i === 0 ? null : computeViewChangeCost(view);
-    const installedAtCell = i === 0 ? "start" : h("button", {
-      type: "button",
-      class: "link",
-      onclick: () => goToTime(installedAt),
-    }, formatMillis(installedAt));
+    const installedAtCell = i === 0
+      ? "start"
+      : linkButton(formatMillis(installedAt), () => goToTime(installedAt));
     return tableRow(String(view.number), [
       installedAtCell,
       memberNames(view, names),

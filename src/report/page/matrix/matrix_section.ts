@@ -5,7 +5,7 @@
 
 import { NONE } from "../../model/event_index.ts";
 import { chooseComparisonRun } from "../../model/featured_runs.ts";
-import { h, sectionElement } from "../elements.ts";
+import { h, labelledButton, sectionElement } from "../elements.ts";
 import { nameRuns } from "../labels.ts";
 import type { PageContext, SelectionState } from "../section.ts";
 import { onThemeChange } from "../theme.ts";
@@ -49,11 +49,15 @@ class MatrixSection {
   readonly #status = h("p", { class: "matrix-status muted legend", role: "status" });
   readonly #runSelect: HTMLSelectElement;
   readonly #compareSelect: HTMLSelectElement;
-  readonly #earlierButton = createButton("◀", "Earlier rounds", () => this.#turnPage(-1));
-  readonly #laterButton = createButton("▶", "Later rounds", () => this.#turnPage(1));
-  readonly #narrowButton = createButton("−", "Narrower columns", () => this.#zoomBy(1 / ZOOM_STEP));
-  readonly #widenButton = createButton("+", "Wider columns", () => this.#zoomBy(ZOOM_STEP));
-  readonly #wholeRunButton = createButton("Whole run", "Whole run", () => this.#zoomTo(0));
+  readonly #earlierButton = labelledButton("◀", "Earlier rounds", () => this.#turnPage(-1));
+  readonly #laterButton = labelledButton("▶", "Later rounds", () => this.#turnPage(1));
+  readonly #narrowButton = labelledButton(
+    "−",
+    "Narrower columns",
+    () => this.#zoomBy(1 / ZOOM_STEP),
+  );
+  readonly #widenButton = labelledButton("+", "Wider columns", () => this.#zoomBy(ZOOM_STEP));
+  readonly #wholeRunButton = labelledButton("Whole run", "Whole run", () => this.#zoomTo(0));
   readonly #legend = new MatrixLegend();
   /** The minimum column width that the user chose; null for the width at which cells are readable. */
   #minColumnWidth: number | null = null;
@@ -270,10 +274,6 @@ class MatrixSection {
     this.#widenButton.disabled = columnWidth >= this.#maxColumnWidth;
     this.#tooManyRoundsNote.hidden = columnWidth >= 1;
   }
-}
-
-function createButton(text: string, label: string, onclick: () => void): HTMLButtonElement {
-  return h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
 }
 
 /** Returns one sentence that says how to read the matrices, and what they show. */

@@ -10,7 +10,7 @@ import type { LaneItems } from "../../model/lanes/lane_items.ts";
 import { type TimeSpan, WindowBounds } from "../../model/lanes/window_bounds.ts";
 import type { Step } from "../../model/steps/step.ts";
 import { type Chart, type ChartOptions, createChart, dataTable } from "../chart.ts";
-import { h } from "../elements.ts";
+import { h, labelledButton } from "../elements.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { createFaultPatterns } from "./fault_patterns.ts";
 import { computeMsPerPixel, drawLanePlot, leftMargin } from "./lane_plot.ts";
@@ -171,23 +171,15 @@ function createWindowBar(
   return h(
     "div",
     { class: "window", role: "group", "aria-label": "Time window" },
-    ...createButtons(actions),
+    labelledButton("←", "Earlier", actions.earlier),
+    labelledButton("→", "Later", actions.later),
+    labelledButton("+", "Zoom in", actions.zoomIn),
+    labelledButton("−", "Zoom out", actions.zoomOut),
+    labelledButton("Whole run", "Show the whole run", actions.showAll),
     selector,
     label,
     h("span", { class: "hint muted" }, "(drag to move, or use the arrow keys, + and −)"),
   );
-}
-
-function createButtons(actions: WindowActions): HTMLElement[] {
-  const button = (text: string, name: string, onclick: () => void) =>
-    h("button", { type: "button", "aria-label": name, title: name, onclick }, text);
-  return [
-    button("←", "Earlier", actions.earlier),
-    button("→", "Later", actions.later),
-    button("+", "Zoom in", actions.zoomIn),
-    button("−", "Zoom out", actions.zoomOut),
-    button("Whole run", "Show the whole run", actions.showAll),
-  ];
 }
 
 /** Makes the plot focusable, and handles its keys. */

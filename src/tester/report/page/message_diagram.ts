@@ -4,7 +4,7 @@
  */
 
 import { formatCount, formatTimestamp } from "../../../report/model/formats.ts";
-import { h } from "../../../report/page/elements.ts";
+import { button, h } from "../../../report/page/elements.ts";
 import { createDropdown } from "../../../report/page/simulated/dropdown.ts";
 import { createFaultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
 import { ICONS, lineIcon } from "../../../report/page/simulated/icons.ts";
@@ -106,11 +106,8 @@ class MessageDiagram {
       };
       return h("label", {}, h("input", { type: "checkbox", checked: true, onchange }), ` ${name}`);
     });
-    const nextWitnessButton = h("button", {
-      type: "button",
-      onclick: () => this.#goToNextWitness(),
-    });
-    nextWitnessButton.append(h("span", { class: "alarm" }, "✗"), " Next step of the violation");
+    const nextWitnessButton = button(" Next step of the violation", () => this.#goToNextWitness());
+    nextWitnessButton.prepend(h("span", { class: "alarm" }, "✗"));
     return h(
       "div",
       { class: "controls" },
