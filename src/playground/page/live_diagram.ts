@@ -247,12 +247,8 @@ function arrowShape({ start, end, transmission }: Arrow): Shape {
     layer: "lines",
     symbols,
     create() {
-      const group = svgElement("g", {
-        class: ["arrow", ...symbols].join(" "),
-        style: colorStyle(process),
-      });
-      group.append(svgElement("path", {}), svgElement("path", {}));
-      return group;
+      const attributes = { class: ["arrow", ...symbols].join(" "), style: colorStyle(process) };
+      return svgElement("g", attributes, svgElement("path", {}), svgElement("path", {}));
     },
     grow({ children: [shaft, head] }, x) {
       const progress = x === end.x ? 1 : (x - start.x) / (end.x - start.x);
@@ -312,7 +308,7 @@ function labelShape({ kind, text, process, anchor, x, y, width, height }: Label)
       if (kind === "event") {
         group.append(svgElement("path", { d: `M${anchor.x} ${anchor.y - 7}v14` }));
       }
-      group.appendChild(svgElement("text", { x, y })).textContent = text;
+      group.append(svgElement("text", { x, y }, text));
       return group;
     },
   };

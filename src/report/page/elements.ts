@@ -32,9 +32,11 @@ const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 export function svgElement(
   tag: string,
   attributes: Readonly<Record<string, string | number | boolean>>,
+  ...children: readonly (Node | string)[]
 ): SVGElement {
   const element = document.createElementNS(SVG_NAMESPACE, tag) as SVGElement;
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
+  element.append(...children);
   return element;
 }
 

@@ -214,14 +214,9 @@ function hasImmediateDelivery({ index }: Scene): boolean {
 }
 
 function createIcon(shapes: LegendEntry["shapes"]): SVGElement {
-  const svg = svgElement("svg", {
-    viewBox: "0 0 34 16",
-    width: 34,
-    height: 16,
-    "aria-hidden": true,
-  });
-  for (const [d, style] of shapes) svg.append(svgElement("path", { d, style }));
-  return svg;
+  const attributes = { viewBox: "0 0 34 16", width: 34, height: 16, "aria-hidden": true };
+  const paths = shapes.map(([d, style]) => svgElement("path", { d, style }));
+  return svgElement("svg", attributes, ...paths);
 }
 
 function circle(x: number, y: number, r: number): string {

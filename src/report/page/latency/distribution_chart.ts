@@ -4,7 +4,7 @@ import * as Plot from "@observablehq/plot";
 import { sum } from "../../../base/sum.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
-import { h } from "../elements.ts";
+import { h, svgElement } from "../elements.ts";
 import { findCoinciding, type StyledRun } from "../labels.ts";
 
 /** Whether latency is measured to the last delivery or to the sender's own. */
@@ -357,14 +357,7 @@ function createLegend(curves: readonly Curve[]): HTMLElement {
 
 /** Draws a line sample for the legend. */
 function createLineSample(color: string, dashes: string): Node {
-  const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
-  const line = document.createElementNS("http://www.w3.org/2000/svg", "line");
-  for (const [name, value] of [["width", "34"], ["height", "10"], ["class", "stroke"]] as const) {
-    svg.setAttribute(name, value);
-  }
-  const attributes = { x1: 0, x2: 34, y1: 5, y2: 5, stroke: color, "stroke-width": 2.5 };
-  for (const [name, value] of Object.entries(attributes)) line.setAttribute(name, String(value));
-  line.setAttribute("stroke-dasharray", dashes);
-  svg.append(line);
-  return svg;
+  const line = { x1: 0, x2: 34, y1: 5, y2: 5, stroke: color, "stroke-width": 2.5 };
+  const sample = svgElement("line", { ...line, "stroke-dasharray": dashes });
+  return svgElement("svg", { width: 34, height: 10, class: "stroke" }, sample);
 }

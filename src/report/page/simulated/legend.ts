@@ -49,8 +49,7 @@ export function createLegend(entries: readonly LegendEntry[]): HTMLElement {
   );
 }
 
-export function iconElement({ tag, attributes }: Icon): Element {
-  const svg = svgElement("svg", { width: 22, height: 14, "aria-hidden": "true" });
-  svg.append(svgElement(tag, attributes));
-  return svg;
+function iconElement({ tag, attributes }: Icon): Element {
+  const shape = svgElement(tag, attributes);
+  return svgElement("svg", { width: 22, height: 14, "aria-hidden": "true" }, shape);
 }

@@ -3,7 +3,7 @@
 import { processColor } from "../../model/formats.ts";
 import { processShape } from "../../model/shapes.ts";
 import { h } from "../elements.ts";
-import { iconElement } from "./legend.ts";
+import { createLegend, type LegendEntry } from "./legend.ts";
 
 /** A longer legend would take more room than the plot. */
 const MAX_LEGEND_PROCESSES = 24;
@@ -28,16 +28,15 @@ export function processSymbol(process: number): PlotSymbol {
 
 /** Lists the processes with their shapes and colours. */
 export function createProcessLegend(names: readonly string[]): HTMLElement {
-  const items = names.slice(0, MAX_LEGEND_PROCESSES).map((name, process) => {
+  const entries = names.slice(0, MAX_LEGEND_PROCESSES).map((text, process): LegendEntry => {
     const corners = processShape(process).map(([x, y]) => `${11 + 4 * x} ${7 + 4 * y}`);
     const attributes = { d: `M${corners.join("L")}Z`, fill: processColor(process) };
-    return h("li", {}, iconElement({ tag: "path", attributes }), ` ${name}`);
+    return { icon: { tag: "path", attributes }, text };
   });
-  const omittedCount = names.length - items.length;
-  return h(
-    "ul",
-    { class: "legend signs" },
-    ...items,
-    omittedCount === 0 ? null : h("li", {}, `and ${omittedCount} more, reusing shapes and colours`),
-  );
+  const legend = createLegend(entries);
+  const omittedCount = names.length - entries.length;
+  if (omittedCount > 0) {
+    legend.append(h("li", {}, `and ${omittedCount} more, reusing shapes and colours`));
+  }
+  return legend;
 }
