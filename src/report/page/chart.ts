@@ -1,6 +1,6 @@
 /** A chart that is redrawn when its width changes, with a table of the same data. */
 
-import type { Plot } from "@observablehq/plot";
+import * as Plot from "@observablehq/plot";
 import { captionedTable, h, scrollBox, svgElement } from "./elements.ts";
 
 /** The stepper's position in a chart. */
@@ -15,14 +15,13 @@ const RING_RADIUS_PX = 8;
 
 /**
  * Draws the cursor: a line with a triangle on top, and a ring in each lane involved, dashed in all
- * but the first. Only charts from Observable Plot have the necessary scales.
+ * but the first.
  */
-function drawCursor(plot: Element, cursor: ChartCursor | null): void {
+function drawCursor(plot: Element & Plot.Plot, cursor: ChartCursor | null): void {
   plot.querySelector(".present")?.remove();
-  if (cursor === null || !("scale" in plot)) return;
-  const getScale = (name: "x" | "y") => (plot as unknown as Plot).scale(name)!;
-  const x = getScale("x");
-  const y = getScale("y");
+  if (cursor === null) return;
+  const x = plot.scale("x")!;
+  const y = plot.scale("y")!;
   const [from, to] = x.domain as [number, number];
   if (cursor.x < from || cursor.x > to) return;
   const cursorPx = x.apply(cursor.x);
@@ -45,7 +44,7 @@ function drawCursor(plot: Element, cursor: ChartCursor | null): void {
 }
 
 /** The common style of all plots: readable text in the colours of the theme. */
-export const PLOT_STYLE = {
+const PLOT_STYLE = {
   fontSize: "12px",
   fontFamily: "inherit",
   color: "var(--fg)",
@@ -58,8 +57,8 @@ export interface ChartOptions {
   readonly title: string;
   /** Describes the chart for screen readers. */
   readonly description: string;
-  /** Draws the plot for a width in CSS pixels. */
-  readonly draw: (width: number) => Element;
+  /** Describes the plot for a width in CSS pixels. The chart adds that width and the common style. */
+  readonly draw: (width: number) => Plot.PlotOptions;
   /** Whether the plot can be clicked. */
   readonly isInteractive?: boolean;
   /** Content between the title and the plot. */
@@ -95,15 +94,15 @@ export function createChart(options: ChartOptions): Chart {
     options.table ? collapsibleTable(title, options.table) : null,
   );
   let width = 0;
+  let drawing: (Element & Plot.Plot) | null = null;
   let currentCursor: ChartCursor | null = null;
   const setCursor = (cursor: ChartCursor | null) => {
     currentCursor = cursor;
-    const plotElement = plot.firstElementChild;
-    if (plotElement !== null) drawCursor(plotElement, currentCursor);
+    if (drawing !== null) drawCursor(drawing, cursor);
   };
   const redraw = () => {
     if (width === 0) return;
-    const drawing = draw(width);
+    drawing = Plot.plot({ ...draw(width), width, style: PLOT_STYLE });
     // Plot labels each group of shapes with its kind, such as "rect", which tells a listener
     // nothing. The description and the tables are the text alternative.
     drawing.ariaHidden = "true";

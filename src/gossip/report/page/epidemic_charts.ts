@@ -8,7 +8,7 @@ import {
   processColor,
 } from "../../../report/model/formats.ts";
 import { logPosition } from "../../../report/model/lanes/lane_items.ts";
-import { createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { createChart, dataTable } from "../../../report/page/chart.ts";
 import { h } from "../../../report/page/elements.ts";
 import { RUN_DASHES } from "../../../report/page/labels.ts";
 import { lineIcon } from "../../../report/page/simulated/icons.ts";
@@ -177,52 +177,47 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
     description: `${table.title}: a curve for each k from ${kValues[0]} to ${
       kValues.at(-1)
     }; ${caption}`,
-    draw: (width) =>
-      Plot.plot({
-        width,
-        height: CHART_HEIGHT_PX,
-        style: PLOT_STYLE,
-        marginLeft: MARGIN_PX.left,
-        marginRight: MARGIN_PX.right,
-        marginTop: MARGIN_PX.top,
-        marginBottom: MARGIN_PX.bottom,
-        x: { domain: [0, lastCycle], label: "cycle", ticks: 6 },
-        y: isLog
-          ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatPercent }
-          : { label: null, grid: true, ticks: 5, tickFormat: formatPercent },
-        marks: [
-          ...kValues.flatMap((k, i) =>
-            curveMarks(points.filter((point) => point.k === k), i, spec)
-          ),
-          Plot.text(
-            isLog && kValues.length <= MAX_LABELS
-              ? endLabels(points, table.rows, createPixelMapper(width))
-              : [],
-            {
-              x: "cycle",
-              y: "share",
-              dx: 6,
-              textAnchor: "start",
-              lineAnchor: "middle",
-              stroke: "var(--bg)",
-              strokeWidth: 3,
-              text: "name",
-              // The curve's colour is too light for text.
-              fill: "var(--fg)",
-            },
-          ),
-          Plot.tip(
-            points,
-            Plot.pointer({
-              x: "cycle",
-              y: "share",
-              fill: "var(--panel)",
-              stroke: "var(--line)",
-              title: ({ k, cycle, share }) => `k = ${k}, cycle ${cycle}: ${formatPercent(share)}`,
-            }),
-          ),
-        ],
-      }),
+    draw: (width) => ({
+      height: CHART_HEIGHT_PX,
+      marginLeft: MARGIN_PX.left,
+      marginRight: MARGIN_PX.right,
+      marginTop: MARGIN_PX.top,
+      marginBottom: MARGIN_PX.bottom,
+      x: { domain: [0, lastCycle], label: "cycle", ticks: 6 },
+      y: isLog
+        ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatPercent }
+        : { label: null, grid: true, ticks: 5, tickFormat: formatPercent },
+      marks: [
+        ...kValues.flatMap((k, i) => curveMarks(points.filter((point) => point.k === k), i, spec)),
+        Plot.text(
+          isLog && kValues.length <= MAX_LABELS
+            ? endLabels(points, table.rows, createPixelMapper(width))
+            : [],
+          {
+            x: "cycle",
+            y: "share",
+            dx: 6,
+            textAnchor: "start",
+            lineAnchor: "middle",
+            stroke: "var(--bg)",
+            strokeWidth: 3,
+            text: "name",
+            // The curve's colour is too light for text.
+            fill: "var(--fg)",
+          },
+        ),
+        Plot.tip(
+          points,
+          Plot.pointer({
+            x: "cycle",
+            y: "share",
+            fill: "var(--panel)",
+            stroke: "var(--line)",
+            title: ({ k, cycle, share }) => `k = ${k}, cycle ${cycle}: ${formatPercent(share)}`,
+          }),
+        ),
+      ],
+    }),
     legend: h(
       "div",
       {},

@@ -10,7 +10,7 @@ import {
 } from "../../../report/model/formats.ts";
 import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
 import { type TimeSpan, windowBefore } from "../../../report/model/lanes/window_bounds.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { type Chart, createChart, dataTable } from "../../../report/page/chart.ts";
 import type { Child } from "../../../report/page/elements.ts";
 import { h } from "../../../report/page/elements.ts";
 import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
@@ -105,13 +105,11 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
     const lastPoint = curve.at(-1);
     return lastPoint === undefined ? [] : [...curve, { ...lastPoint, at: durationMs }];
   });
-  const draw = (width: number) => {
+  const draw = (): Plot.PlotOptions => {
     const { value: selectedIndex } = selector;
     const isSelected = ({ rumor }: SpreadPoint) => rumor === selectedIndex;
-    return Plot.plot({
-      width,
+    return {
       height: 280,
-      style: PLOT_STYLE,
       marginLeft: 56,
       marginTop: 26,
       marginBottom: 42,
@@ -163,7 +161,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
           }),
         ),
       ],
-    });
+    };
   };
   return createChart({
     title: "How far each rumor spread: share of the live nodes",

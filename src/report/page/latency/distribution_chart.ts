@@ -3,7 +3,7 @@
 import * as Plot from "@observablehq/plot";
 import { sum } from "../../../base/sum.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
+import { type Chart, createChart, dataTable } from "../chart.ts";
 import { h, svgElement } from "../elements.ts";
 import { findCoinciding, type StyledRun } from "../labels.ts";
 
@@ -114,19 +114,17 @@ function draw(
   floors: readonly number[] | null,
   width: number,
   kind: LatencyKind,
-): Element {
+): Plot.PlotOptions {
   const isPartial = curves.some(({ count, total }) => count < total);
   const isLogScale = needsLogScale(curves);
   const coincidingGroups = findCoincidingCurves(curves);
-  return Plot.plot({
-    width,
+  return {
     height: 300,
     marginLeft: 50,
     marginRight: 20,
     // The axis label and the dotted line's label are stacked, which needs a larger margin.
     marginTop: lowerBounds.length === 0 ? 34 : 44,
     marginBottom: 40,
-    style: PLOT_STYLE,
     x: {
       label: "milliseconds",
       ...(isLogScale
@@ -169,7 +167,7 @@ function draw(
         )
       ),
     ],
-  });
+  };
 }
 
 /** Returns the groups of coinciding curves, as indices. */

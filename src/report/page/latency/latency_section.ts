@@ -5,7 +5,7 @@ import { formatAverage, processLabels } from "../../model/formats.ts";
 import { describeOverloadBriefly } from "../../overload_text.ts";
 import { formatPathCells, PATH_COLUMNS } from "../../path_text.ts";
 import type { RunSummary } from "../../run_event.ts";
-import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
+import { type Chart, collapsibleTable, createChart, dataTable } from "../chart.ts";
 import { h, sectionElement } from "../elements.ts";
 import { type StyledRun, styleRuns } from "../labels.ts";
 import type { PageContext } from "../section.ts";
@@ -99,28 +99,25 @@ function createCostChart(
   return createChart({
     title,
     description: `${bars.map(({ name, text }) => `${name} ${text}`).join(", ")}.`,
-    draw: (width) =>
-      Plot.plot({
-        width,
-        height: bars.length * BAR_HEIGHT_PX + 30,
-        marginLeft: 14 + CHARACTER_WIDTH_PX * maxNameLength,
-        marginRight: 60,
-        marginTop: 8,
-        marginBottom: 22,
-        style: PLOT_STYLE,
-        x: { axis: null, zero: true },
-        y: { domain: bars.map(({ name }) => name), label: null, tickSize: 0 },
-        marks: [
-          Plot.barX(bars, {
-            x: "perMessage",
-            y: "name",
-            fill: "color",
-            insetTop: 2,
-            insetBottom: 2,
-          }),
-          Plot.text(bars, { x: "perMessage", y: "name", text: "text", textAnchor: "start", dx: 6 }),
-        ],
-      }),
+    draw: () => ({
+      height: bars.length * BAR_HEIGHT_PX + 30,
+      marginLeft: 14 + CHARACTER_WIDTH_PX * maxNameLength,
+      marginRight: 60,
+      marginTop: 8,
+      marginBottom: 22,
+      x: { axis: null, zero: true },
+      y: { domain: bars.map(({ name }) => name), label: null, tickSize: 0 },
+      marks: [
+        Plot.barX(bars, {
+          x: "perMessage",
+          y: "name",
+          fill: "color",
+          insetTop: 2,
+          insetBottom: 2,
+        }),
+        Plot.text(bars, { x: "perMessage", y: "name", text: "text", textAnchor: "start", dx: 6 }),
+      ],
+    }),
     table: () => dataTable(title, ["order", title], bars.map(({ name, text }) => [name, text])),
   });
 }

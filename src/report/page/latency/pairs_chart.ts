@@ -3,7 +3,7 @@
 import * as Plot from "@observablehq/plot";
 import { formatCount, formatMs } from "../../model/formats.ts";
 import type { PairLatency } from "../../report_data.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
+import { type Chart, createChart, dataTable } from "../chart.ts";
 import { h } from "../elements.ts";
 import { codePointCount, formatShortPair, type StyledRun } from "../labels.ts";
 
@@ -133,7 +133,7 @@ function sortedPairs(rows: readonly Row[]): string[] {
   return [...latencyByPair].sort(([, a], [, b]) => b - a).map(([pair]) => pair);
 }
 
-function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels): Element {
+function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels): Plot.PlotOptions {
   const shownPairs = new Set(pairs);
   const data = rows.filter(({ pair }) => shownPairs.has(pair));
   const facet = isSideBySide ? "fx" : "fy";
@@ -144,13 +144,11 @@ function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels):
     data.map(({ pair, from, to }) => [pair, formatShortPair(from, to, maxNameLength)]),
   );
   const facetPadding = Math.min(0.4, PANEL_GAP_PX * orders.length / (width - marginLeft));
-  return Plot.plot({
-    width,
+  return {
     height: panelRows * (pairs.length * ROW_HEIGHT_PX + 30) + 60,
     marginLeft,
     marginTop: 34,
     marginBottom: 40,
-    style: PLOT_STYLE,
     [facet]: { domain: orders, axis: null, padding: isSideBySide ? facetPadding : 0.12 },
     x: { label: "milliseconds", zero: true, ticks: 4, grid: true, nice: true },
     y: { domain: pairs, axis: null },
@@ -177,7 +175,7 @@ function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels):
       Plot.ruleY(data, { ...channels, x1: "p5", x2: "p95", stroke: "color", strokeWidth: 2.5 }),
       Plot.dot(data, { ...channels, x: "p50", fill: "color", r: 3.5 }),
     ],
-  });
+  };
 }
 
 /**

@@ -3,7 +3,7 @@
 import * as Plot from "@observablehq/plot";
 import { formatCount, processColor } from "../../model/formats.ts";
 import { dropOverlapping, logDomain, logPosition } from "../../model/lanes/lane_items.ts";
-import { type Chart, type ChartOptions, createChart, PLOT_STYLE } from "../chart.ts";
+import { type Chart, type ChartOptions, createChart } from "../chart.ts";
 import { h } from "../elements.ts";
 import { processSymbol } from "./process_shapes.ts";
 
@@ -49,50 +49,47 @@ export function createDurationsChart(options: DurationsChartOptions): Chart {
     [...clamped.map(({ elapsedMs }) => elapsedMs), markedMs ?? []].flat(),
   );
   const referenceLineStyle = { stroke: "var(--muted)", strokeDasharray: "4 3" };
-  const draw = (width: number) =>
-    Plot.plot({
-      width,
-      height: HEIGHT_PX,
-      style: PLOT_STYLE,
-      marginLeft: 64,
-      marginTop: 24,
-      marginBottom: 40,
-      marginRight: 14,
-      x: { domain: [0, durationMs / 1000], label: xLabel },
-      y: {
-        type: "log",
-        domain,
-        grid: true,
-        nice: true,
-        label: yLabel,
-        ticks: 5,
-        tickFormat: (ms: number) =>
-          clampedCount > 0 && ms <= MIN_MS ? MIN_LABEL : ms.toLocaleString("en-US"),
-      },
-      marks: [
-        markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], referenceLineStyle),
-        markedMs === undefined ? null : Plot.ruleY([markedMs], referenceLineStyle),
-        Plot.dot(
-          dropOverlapping(clamped, ({ at, elapsedMs, shape, isFilled }) => ({
-            x: at * width / durationMs,
-            y: logPosition(elapsedMs, domain, HEIGHT_PX),
-            styleKey: `${shape} ${isFilled}`,
-          })),
-          {
-            x: ({ at }: DurationPoint) => at / 1000,
-            y: ({ elapsedMs }: DurationPoint) => elapsedMs,
-            symbol: ({ shape }: DurationPoint) => processSymbol(shape),
-            stroke: ({ shape }: DurationPoint) => processColor(shape),
-            fill: ({ shape, isFilled }: DurationPoint) =>
-              isFilled ? processColor(shape) : "var(--bg)",
-            title: ({ tooltip }: DurationPoint) => tooltip,
-            r: 3.5,
-            strokeWidth: 1.5,
-            tip: true,
-          },
-        ),
-      ],
-    });
+  const draw = (width: number): Plot.PlotOptions => ({
+    height: HEIGHT_PX,
+    marginLeft: 64,
+    marginTop: 24,
+    marginBottom: 40,
+    marginRight: 14,
+    x: { domain: [0, durationMs / 1000], label: xLabel },
+    y: {
+      type: "log",
+      domain,
+      grid: true,
+      nice: true,
+      label: yLabel,
+      ticks: 5,
+      tickFormat: (ms: number) =>
+        clampedCount > 0 && ms <= MIN_MS ? MIN_LABEL : ms.toLocaleString("en-US"),
+    },
+    marks: [
+      markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], referenceLineStyle),
+      markedMs === undefined ? null : Plot.ruleY([markedMs], referenceLineStyle),
+      Plot.dot(
+        dropOverlapping(clamped, ({ at, elapsedMs, shape, isFilled }) => ({
+          x: at * width / durationMs,
+          y: logPosition(elapsedMs, domain, HEIGHT_PX),
+          styleKey: `${shape} ${isFilled}`,
+        })),
+        {
+          x: ({ at }: DurationPoint) => at / 1000,
+          y: ({ elapsedMs }: DurationPoint) => elapsedMs,
+          symbol: ({ shape }: DurationPoint) => processSymbol(shape),
+          stroke: ({ shape }: DurationPoint) => processColor(shape),
+          fill: ({ shape, isFilled }: DurationPoint) =>
+            isFilled ? processColor(shape) : "var(--bg)",
+          title: ({ tooltip }: DurationPoint) => tooltip,
+          r: 3.5,
+          strokeWidth: 1.5,
+          tip: true,
+        },
+      ),
+    ],
+  });
   const clampNote = clampedCount === 0 ? null : h(
     "p",
     { class: "legend muted" },

@@ -16,7 +16,6 @@ import {
   placeRuleLabels,
 } from "../../model/lanes/lane_labels.ts";
 import type { TimeSpan } from "../../model/lanes/window_bounds.ts";
-import { PLOT_STYLE } from "../chart.ts";
 
 const MARGIN = { bottom: 34, right: 14 } as const;
 
@@ -47,7 +46,11 @@ export function computeMsPerPixel(
   return (to - from) / (width - leftMargin(names, width) - MARGIN.right);
 }
 
-export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): Element {
+export function drawLanePlot(
+  items: LaneItems,
+  window: TimeSpan,
+  sizes: LaneSizes,
+): Plot.PlotOptions {
   const { lanes, lines } = items;
   const { from, to } = window;
   const { width, laneHeight } = sizes;
@@ -63,14 +66,12 @@ export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSize
   );
   const labels = placeBarLabels(bars, marks, { msPerPixel, laneHeight });
   const marginTop = 8 + LABEL_LINE_PX * Math.max(1, items.rules.length);
-  return Plot.plot({
-    width,
+  return {
     height: marginTop + MARGIN.bottom + lanes.length * laneHeight,
     marginLeft: leftMargin(lanes, width),
     marginTop,
     marginBottom: MARGIN.bottom,
     marginRight: MARGIN.right,
-    style: PLOT_STYLE,
     x: {
       domain: [from, to],
       label: null,
@@ -95,7 +96,7 @@ export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSize
       ...pointMarks(marks),
       tooltipMarks(bars, marks),
     ],
-  });
+  };
 }
 
 function laneNameAxis(lanes: readonly string[], width: number): Plot.Markish {

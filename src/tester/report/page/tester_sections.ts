@@ -11,7 +11,7 @@ import {
   processColor,
 } from "../../../report/model/formats.ts";
 import { logDomain } from "../../../report/model/lanes/lane_items.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { type Chart, createChart, dataTable } from "../../../report/page/chart.ts";
 import { h, scrollBox, sectionElement } from "../../../report/page/elements.ts";
 import type { PageContext, Section } from "../../../report/page/section.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
@@ -53,41 +53,38 @@ function createRequestChart({ requests, faults, summary }: TestRunReport): Chart
       { icon: ICONS.crash, text: "a node has crashed, or links are cut" },
       { icon: ICONS.pause, text: "a node is paused" },
     ]),
-    draw: (width) =>
-      Plot.plot({
-        width,
-        height: 50 + FACET_HEIGHT_PX * types.length,
-        style: PLOT_STYLE,
-        marginLeft: 64,
-        marginRight: 14,
-        marginTop: 20,
-        x: { domain: [0, endSeconds], label: null, tickFormat: (s: number) => `${s} s` },
-        y: { type: "log", domain: [min, 2 * max], label: null, axis: null },
-        fy: { domain: types, axis: null, padding: 0.2 },
-        marks: [
-          Plot.frame({ stroke: "var(--line)" }),
-          Plot.axisY(powersOfTen(min, 2 * max), { tickFormat: formatSpan }),
-          Plot.rectX(spans, {
-            x1: "from",
-            x2: "to",
-            fillOpacity: 0.35,
-            fill: ({ kind }) => kind === "pause" ? "url(#delayed)" : "url(#stopped)",
-          }),
-          Plot.text(types, { fy: String, frameAnchor: "top-left", dy: -14, fontWeight: "bold" }),
-          Plot.dot(dots.filter(({ outcome }) => outcome === "ok"), {
-            ...channels,
-            r: 2,
-            symbol: "square",
-            fill: ({ type }) => processColor(types.indexOf(type)),
-          }),
-          Plot.dot(dots.filter(({ outcome }) => outcome !== "ok"), {
-            ...channels,
-            r: 3,
-            symbol: "times",
-            stroke: "var(--bad)",
-          }),
-        ],
-      }),
+    draw: () => ({
+      height: 50 + FACET_HEIGHT_PX * types.length,
+      marginLeft: 64,
+      marginRight: 14,
+      marginTop: 20,
+      x: { domain: [0, endSeconds], label: null, tickFormat: (s: number) => `${s} s` },
+      y: { type: "log", domain: [min, 2 * max], label: null, axis: null },
+      fy: { domain: types, axis: null, padding: 0.2 },
+      marks: [
+        Plot.frame({ stroke: "var(--line)" }),
+        Plot.axisY(powersOfTen(min, 2 * max), { tickFormat: formatSpan }),
+        Plot.rectX(spans, {
+          x1: "from",
+          x2: "to",
+          fillOpacity: 0.35,
+          fill: ({ kind }) => kind === "pause" ? "url(#delayed)" : "url(#stopped)",
+        }),
+        Plot.text(types, { fy: String, frameAnchor: "top-left", dy: -14, fontWeight: "bold" }),
+        Plot.dot(dots.filter(({ outcome }) => outcome === "ok"), {
+          ...channels,
+          r: 2,
+          symbol: "square",
+          fill: ({ type }) => processColor(types.indexOf(type)),
+        }),
+        Plot.dot(dots.filter(({ outcome }) => outcome !== "ok"), {
+          ...channels,
+          r: 3,
+          symbol: "times",
+          stroke: "var(--bad)",
+        }),
+      ],
+    }),
   });
 }
 

@@ -10,7 +10,7 @@ import {
   processColor,
 } from "../../../report/model/formats.ts";
 import { dropOverlapping } from "../../../report/model/lanes/lane_items.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { type Chart, createChart, dataTable } from "../../../report/page/chart.ts";
 import { h } from "../../../report/page/elements.ts";
 import {
   createProcessLegend,
@@ -41,24 +41,21 @@ export function fencesChart(ring: RingReport): Chart {
     title: "Fencing numbers",
     description: `${plural(grants.length, "grant")} of the lock, each with a number that must be ` +
       "higher than all earlier ones",
-    draw: (width) =>
-      Plot.plot({
-        width,
-        height: HEIGHT,
-        style: PLOT_STYLE,
-        marginLeft: MARGIN.left,
-        marginBottom: 40,
-        marginTop: 24,
-        marginRight: MARGIN.right,
-        x: { domain: [0, ring.durationMs / 1000], label: "time in seconds" },
-        y: {
-          grid: true,
-          label: "fencing number (evenly spaced)",
-          ticks: 5,
-          tickFormat: (rank: number) => fences[rank] === undefined ? "" : formatCount(fences[rank]),
-        },
-        marks: [...epochMarks(ring, width), ...grantMarks(grants, fences.length, ring, width)],
-      }),
+    draw: (width) => ({
+      height: HEIGHT,
+      marginLeft: MARGIN.left,
+      marginBottom: 40,
+      marginTop: 24,
+      marginRight: MARGIN.right,
+      x: { domain: [0, ring.durationMs / 1000], label: "time in seconds" },
+      y: {
+        grid: true,
+        label: "fencing number (evenly spaced)",
+        ticks: 5,
+        tickFormat: (rank: number) => fences[rank] === undefined ? "" : formatCount(fences[rank]),
+      },
+      marks: [...epochMarks(ring, width), ...grantMarks(grants, fences.length, ring, width)],
+    }),
     legend: fences.length === 0 ? null : h(
       "div",
       {},
