@@ -100,6 +100,17 @@ export function captionedTable(
   return h("table", { class: className }, captionElement, ...sections);
 }
 
+/** What each key does, by the key's name. */
+export type KeyActions = Readonly<Record<string, () => void>>;
+
+/** Runs the action of a pressed key, if it has one. The browser keeps its own shortcuts. */
+export function runKeyAction(event: KeyboardEvent, actions: KeyActions): void {
+  const action = actions[event.key];
+  if (action === undefined || event.ctrlKey || event.altKey || event.metaKey) return;
+  event.preventDefault();
+  action();
+}
+
 /** Calls back once, when the element is in the document and has a size, so that it can scroll. */
 export function whenLaidOut(element: HTMLElement, callback: () => void): void {
   const observer = new ResizeObserver(() => {

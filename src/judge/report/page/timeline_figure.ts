@@ -2,17 +2,9 @@
 
 import { plural } from "../../../base/plural.ts";
 import { collapsibleTable, dataTable } from "../../../report/page/chart.ts";
-import { h, linkButton, whenLaidOut } from "../../../report/page/elements.ts";
+import { h, linkButton, runKeyAction, whenLaidOut } from "../../../report/page/elements.ts";
 import type { Timeline } from "../../history/timeline.ts";
 import { drawTimeline, withNoun } from "./timeline_drawing.ts";
-
-/** The keys that move the selection, each with the operation that it selects. */
-const MOVES: Readonly<Record<string, (selected: number) => number>> = {
-  ArrowLeft: (selected) => selected - 1,
-  ArrowRight: (selected) => selected + 1,
-  Home: () => 0,
-  End: () => Infinity,
-};
 
 export function createTimelineFigure(timeline: Timeline, timeLabel: string): HTMLElement {
   const { operations, order, blocked, witness } = timeline;
@@ -44,12 +36,13 @@ export function createTimelineFigure(timeline: Timeline, timeLabel: string): HTM
     // Unlike `mouseenter`, this doesn't fire when the drawing scrolls under a resting pointer.
     bar.addEventListener("mousemove", () => select(i));
   }
-  view.addEventListener("keydown", (event) => {
-    const move = MOVES[event.key];
-    if (move === undefined || event.altKey || event.ctrlKey || event.metaKey) return;
-    event.preventDefault();
-    goTo(Math.max(0, Math.min(move(selected), bars.length - 1)));
-  });
+  view.addEventListener("keydown", (event) =>
+    runKeyAction(event, {
+      ArrowLeft: () => goTo(Math.max(0, selected - 1)),
+      ArrowRight: () => goTo(Math.min(selected + 1, bars.length - 1)),
+      Home: () => goTo(0),
+      End: () => goTo(bars.length - 1),
+    }));
   select(selected);
 
   const lastOrdered = order.slice(-1).map(({ operation }) => operation);

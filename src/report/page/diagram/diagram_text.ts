@@ -19,10 +19,21 @@ import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
 import { formatRunTitle } from "../../run_event.ts";
 import { h, linkButton } from "../elements.ts";
-import { KEY_HELP } from "./keyboard.ts";
 
 const CLICK_HINT =
   "Click an event to see what could have caused it, and what it could have caused.";
+
+/** The keyboard help for screen readers. */
+const KEY_HELP =
+  "Enter selects the event in the middle. Then the left and right arrows follow its lane, up and down " +
+  "follow its message to other lanes, and Escape clears the selection. Without a selection, or with " +
+  "Shift, the arrows move the window. Plus and minus zoom, Page Up and Page Down move by a page, and " +
+  "Home and End go to the ends. Comma and full stop step through the run.";
+
+/** A short hint about the pointer and keyboard controls. */
+export const CONTROLS_HINT =
+  "Drag or arrow keys: move. Wheel, pinch, + or -: zoom. Click or Enter: select an event; click again " +
+  "for the one underneath. Then the arrow keys go from event to event, and Escape clears the selection.";
 
 export const TIMESTAMP_NOTE =
   "Bold numbers are Lamport timestamps. Deliveries (●) go by timestamp, then by sender.";

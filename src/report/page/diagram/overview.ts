@@ -3,8 +3,8 @@
  * be dragged, resized at its edges, and moved with the arrow keys.
  */
 
-import type { Viewport } from "../../model/viewport.ts";
-import { h, resetCanvas } from "../elements.ts";
+import { panViewport, type Viewport } from "../../model/viewport.ts";
+import { h, resetCanvas, runKeyAction } from "../elements.ts";
 import { isEventShown, type RenderFrame } from "./frame.ts";
 
 const HEIGHT_PX = 40;
@@ -119,13 +119,13 @@ export class Overview {
   }
 
   #handleKey(event: KeyboardEvent): void {
-    const span = this.#window.end - this.#window.start;
-    const step = { ArrowLeft: -0.2, ArrowRight: 0.2, PageUp: -1, PageDown: 1 }[event.key];
-    if (step === undefined || event.ctrlKey || event.altKey || event.metaKey) return;
-    event.preventDefault();
-    event.stopPropagation();
-    const { start, end } = this.#window;
-    this.#onMove({ start: start + step * span, end: end + step * span });
+    const pan = (fraction: number) => this.#onMove(panViewport(this.#window, fraction));
+    runKeyAction(event, {
+      ArrowLeft: () => pan(-0.2),
+      ArrowRight: () => pan(0.2),
+      PageUp: () => pan(-1),
+      PageDown: () => pan(1),
+    });
   }
 }
 

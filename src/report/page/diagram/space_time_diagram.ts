@@ -18,18 +18,18 @@ import { buildOrderSteps, type OrderStep, stepPosition } from "../../model/steps
 import { TimeWindow } from "../../model/time_window.ts";
 import type { Viewport } from "../../model/viewport.ts";
 import { findRelatedEvents, violationsAt } from "../../model/violation_events.ts";
-import { h } from "../elements.ts";
+import { h, type KeyActions, runKeyAction } from "../elements.ts";
 import type { LoadedRun } from "../section.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { onThemeChange } from "../theme.ts";
 import {
+  CONTROLS_HINT,
   createFaultList,
   describeSelection,
   formatDiagramLabel,
   TIMESTAMP_NOTE,
 } from "./diagram_text.ts";
 import { isEventShown, type RenderFrame } from "./frame.ts";
-import { CONTROLS_HINT, type KeyCommand, keyToCommand } from "./keyboard.ts";
 import { createDiagramLegend } from "./legend.ts";
 import { Overview } from "./overview.ts";
 import { layOutBars } from "./paint_hold_backs.ts";
@@ -414,40 +414,40 @@ export class SpaceTimeDiagram {
 
   #handleKey(event: KeyboardEvent): void {
     if (this.#shownRun === null) return;
-    const command = keyToCommand(event, this.#cones !== null);
-    if (command === null) return;
-    event.preventDefault();
-    this.#execute(command, this.#shownRun);
+    const run = this.#shownRun;
+    const pan = (fraction: number) => this.#moveWindow((window) => window.pan(fraction));
+    const pick = () => this.#moveSelection(this.#stage.nearestToMiddle(this.#buildFrame(run)));
+    const selectedEvent = this.#cones?.event ?? NONE;
+    const hasSelection = selectedEvent !== NONE;
+    runKeyAction(event, {
+      ArrowLeft: () => pan(-0.15),
+      ArrowRight: () => pan(0.15),
+      PageUp: () => pan(-0.9),
+      PageDown: () => pan(0.9),
+      Home: () => this.#moveWindow((window) => window.goTo("first")),
+      End: () => this.#moveWindow((window) => window.goTo("last")),
+      "+": () => this.#zoomAtSelected(1 / 1.5),
+      "=": () => this.#zoomAtSelected(1 / 1.5),
+      "-": () => this.#zoomAtSelected(1.5),
+      Enter: pick,
+      " ": pick,
+      ...hasSelection && { Escape: () => this.#selectAndNotify(NONE) },
+      ...hasSelection && !event.shiftKey && this.#selectionKeys(run, selectedEvent),
+    });
   }
 
-  #execute(command: KeyCommand, shownRun: ShownRun): void {
-    const { scene: { index }, layout } = shownRun;
-    const selectedEvent = this.#cones?.event ?? NONE;
-    switch (command.action) {
-      case "pan":
-        return this.#moveWindow((window) => window.pan(command.fraction));
-      case "zoom":
-        return this.#zoomAtSelected(command.factor);
-      case "goto":
-        return this.#moveWindow((window) => window.goTo(command.end));
-      case "step":
-        return this.#moveSelection(
-          nextInLane(
-            index,
-            selectedEvent,
-            command.direction,
-            (event) => isEventShown(shownRun, event),
-          ),
-        );
-      case "cross":
-        return this.#moveSelection(
-          nextEventOfMessage(index, selectedEvent, command.direction, layout.shownProcesses),
-        );
-      case "pick":
-        return this.#moveSelection(this.#stage.nearestToMiddle(this.#buildFrame(this.#shownRun!)));
-      case "clear":
-        return this.#selectAndNotify(NONE);
-    }
+  /** The arrows move the selection along its lane, or to the same message in another lane. */
+  #selectionKeys(run: ShownRun, selectedEvent: number): KeyActions {
+    const { scene: { index }, layout: { shownProcesses } } = run;
+    const along = (step: 1 | -1) =>
+      nextInLane(index, selectedEvent, step, (event) => isEventShown(run, event));
+    const across = (step: 1 | -1) => nextEventOfMessage(index, selectedEvent, step, shownProcesses);
+    return {
+      ArrowLeft: () => this.#moveSelection(along(-1)),
+      ArrowRight: () => this.#moveSelection(along(1)),
+      ArrowUp: () => this.#moveSelection(across(-1)),
+      ArrowDown: () => this.#moveSelection(across(1)),
+    };
   }
 
   #moveSelection(event: number, action: "reveal" | "revealViolation" = "reveal"): void {

@@ -1,7 +1,7 @@
 /** An interactive matrix that can be scrolled, pointed at, and explored with the arrow keys. */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
-import { h } from "../elements.ts";
+import { h, runKeyAction } from "../elements.ts";
 import type { Cell } from "./matrix_geometry.ts";
 import { MatrixGeometry } from "./matrix_geometry.ts";
 import { MatrixPainter } from "./matrix_painter.ts";
@@ -195,40 +195,28 @@ export class MatrixView {
   }
 
   #handleKey(event: KeyboardEvent): void {
-    if (event.ctrlKey || event.altKey || event.metaKey) return;
-    const from = this.#cursor ?? this.#firstVisibleCell();
-    if (event.key === "Enter" || event.key === " ") this.#activate(from);
-    else {
-      const to = this.#cellForKey(from, event.key);
-      if (to === null) return;
-      this.#setCursor(to);
-      this.scrollToColumn(to.column);
-    }
-    event.preventDefault();
+    const cell = this.#cursor ?? this.#firstVisibleCell();
+    const { process, column } = cell;
+    runKeyAction(event, {
+      ArrowLeft: () => this.#moveCursor(process, column - 1),
+      ArrowRight: () => this.#moveCursor(process, column + 1),
+      ArrowUp: () => this.#moveCursor(process - 1, column),
+      ArrowDown: () => this.#moveCursor(process + 1, column),
+      Home: () => this.#moveCursor(process, 0),
+      End: () => this.#moveCursor(process, Infinity),
+      Enter: () => this.#activate(cell),
+      " ": () => this.#activate(cell),
+    });
   }
 
-  #cellForKey({ process, column }: Cell, key: string): Cell | null {
-    const { processes, columns } = this.#matrix;
-    const clampedCell = (p: number, c: number) => ({
-      process: Math.min(processes - 1, Math.max(0, p)),
-      column: Math.min(columns - 1, Math.max(0, c)),
-    });
-    switch (key) {
-      case "ArrowLeft":
-        return clampedCell(process, column - 1);
-      case "ArrowRight":
-        return clampedCell(process, column + 1);
-      case "ArrowUp":
-        return clampedCell(process - 1, column);
-      case "ArrowDown":
-        return clampedCell(process + 1, column);
-      case "Home":
-        return clampedCell(process, 0);
-      case "End":
-        return clampedCell(process, columns - 1);
-      default:
-        return null;
-    }
+  /** Moves the cursor to the nearest cell of the matrix, and scrolls there. */
+  #moveCursor(process: number, column: number): void {
+    const cell = {
+      process: Math.min(this.#matrix.processes - 1, Math.max(0, process)),
+      column: Math.min(this.#matrix.columns - 1, Math.max(0, column)),
+    };
+    this.#setCursor(cell);
+    this.scrollToColumn(cell.column);
   }
 
   /** Schedules a redraw for the next frame. Further calls before that frame have no effect. */

@@ -10,7 +10,7 @@ import type { LaneItems } from "../../model/lanes/lane_items.ts";
 import { type TimeSpan, WindowBounds } from "../../model/lanes/window_bounds.ts";
 import type { Step } from "../../model/steps/step.ts";
 import { type Chart, type ChartOptions, createChart, dataTable } from "../chart.ts";
-import { h, labelledButton } from "../elements.ts";
+import { h, type KeyActions, labelledButton, runKeyAction } from "../elements.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { createFaultPatterns } from "./fault_patterns.ts";
 import { computeMsPerPixel, drawLanePlot, leftMargin } from "./lane_plot.ts";
@@ -184,7 +184,7 @@ function createWindowBar(
 
 /** Makes the plot focusable, and handles its keys. */
 function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
-  const actionByKey: Readonly<Record<string, () => void>> = {
+  const actionByKey: KeyActions = {
     ArrowLeft: actions.earlier,
     ArrowRight: actions.later,
     "+": actions.zoomIn,
@@ -193,14 +193,7 @@ function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
     "0": actions.showAll,
   };
   plot.tabIndex = 0;
-  plot.addEventListener("keydown", (event) => {
-    const action = event.ctrlKey || event.metaKey || event.altKey
-      ? undefined
-      : actionByKey[event.key];
-    if (action === undefined) return;
-    event.preventDefault();
-    action();
-  });
+  plot.addEventListener("keydown", (event) => runKeyAction(event, actionByKey));
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import { formatCount, formatTimestamp } from "../../model/formats.ts";
 import { type Step, STEP_KINDS, StepCursor } from "../../model/steps/step.ts";
-import { h } from "../elements.ts";
+import { h, runKeyAction } from "../elements.ts";
 import { createDropdown, type Dropdown } from "../simulated/dropdown.ts";
 
 /** How long playback shows each step: long enough to read a sentence. */
@@ -128,11 +128,8 @@ export class Stepper<S extends Step> {
    */
   listenTo(element: HTMLElement): void {
     element.addEventListener("keydown", (event) => {
-      const { key, ctrlKey, altKey, metaKey, target } = event;
-      const isInTextInput = target instanceof HTMLInputElement && target.type === "text";
-      if (ctrlKey || altKey || metaKey || isInTextInput || (key !== "," && key !== ".")) return;
-      event.preventDefault();
-      this.step(key === "," ? -1 : 1);
+      if (event.target instanceof HTMLInputElement && event.target.type === "text") return;
+      runKeyAction(event, { ",": () => this.step(-1), ".": () => this.step(1) });
     });
   }
 
