@@ -4,7 +4,8 @@
  */
 
 import { panViewport, type Viewport } from "../../model/viewport.ts";
-import { h, resetCanvas, runKeyAction } from "../elements.ts";
+import { resetCanvas } from "../canvas.ts";
+import { h, runKeyAction } from "../elements.ts";
 import { isEventShown, type RenderFrame } from "./frame.ts";
 
 const HEIGHT_PX = 40;

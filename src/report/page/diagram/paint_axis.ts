@@ -1,4 +1,4 @@
-/** Paints the axis with its ticks, and the lanes. */
+/** Paints the axis with its ticks. */
 
 import { formatInteger } from "../../../base/plural.ts";
 import { FONT_SIZE_PX, type RenderFrame, xScale } from "./frame.ts";
@@ -33,22 +33,6 @@ export function paintAxis(context: CanvasRenderingContext2D, frame: RenderFrame)
       context.fillText(label, x(tick) + 4, 9);
     }
   }
-}
-
-/** Paints the horizontal line of each lane. */
-export function paintLanes(context: CanvasRenderingContext2D, frame: RenderFrame): void {
-  const { width, layout, palette } = frame;
-  context.strokeStyle = palette.muted;
-  context.globalAlpha = 0.7;
-  context.lineWidth = 1;
-  context.beginPath();
-  for (const process of layout.shownProcesses) {
-    const y = Math.round(layout.yByProcess[process]!) + 0.5;
-    context.moveTo(0, y);
-    context.lineTo(width, y);
-  }
-  context.stroke();
-  context.globalAlpha = 1;
 }
 
 /**

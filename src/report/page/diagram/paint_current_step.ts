@@ -5,6 +5,7 @@
 
 import { lineEnd, lineStart } from "../../model/flight_lines.ts";
 import { stepPosition } from "../../model/steps/order_steps.ts";
+import { strokeLines } from "../canvas.ts";
 import { type RenderFrame, xScale } from "./frame.ts";
 import { toMessageLine } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
@@ -22,10 +23,7 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Rende
   context.setLineDash([]);
   context.strokeStyle = context.fillStyle = palette.accent;
   context.lineWidth = 2;
-  context.beginPath();
-  context.moveTo(x, TOP_PX);
-  context.lineTo(x, layout.height);
-  context.stroke();
+  strokeLines(context, [{ x1: x, y1: TOP_PX, x2: x, y2: layout.height }]);
   context.beginPath();
   context.moveTo(x, TOP_PX);
   context.lineTo(x - 6, TOP_PX - 9);
@@ -56,9 +54,6 @@ function paintCurrentFlight(context: CanvasRenderingContext2D, frame: RenderFram
   );
   context.lineWidth = 4;
   context.globalAlpha = 0.5;
-  context.beginPath();
-  context.moveTo(line.x1, line.y1);
-  context.lineTo(line.x2, line.y2);
-  context.stroke();
+  strokeLines(context, [line]);
   context.globalAlpha = 1;
 }

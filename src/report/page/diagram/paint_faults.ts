@@ -5,6 +5,7 @@
 
 import type { FaultBand } from "../../model/fault_bands.ts";
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
+import { strokeLines } from "../canvas.ts";
 import { FONT_SIZE_PX, type RenderFrame, xScale } from "./frame.ts";
 
 /** The top of the fault area, below the axis labels. */
@@ -95,12 +96,11 @@ function paintProcessFault(
   context.globalAlpha = 1;
   context.strokeStyle = colour;
   context.lineWidth = isCrash ? 3 : 1.5;
-  context.beginPath();
-  for (const x of isCrash ? [left] : [left, right]) {
-    context.moveTo(x, y - halfHeight);
-    context.lineTo(x, y + halfHeight);
-  }
-  context.stroke();
+  const edges = isCrash ? [left] : [left, right];
+  strokeLines(
+    context,
+    edges.map((x) => ({ x1: x, y1: y - halfHeight, x2: x, y2: y + halfHeight })),
+  );
   const label = kind === "pause" ? "paused" : isCrash ? "crashed" : kind;
   // Start after the previous label on this lane, so that the two don't overlap.
   const labelStart = Math.max(left + 7, 7, labelEndByProcess.get(process!) ?? 0);
@@ -130,10 +130,7 @@ function paintHealedLine(
   context.strokeStyle = palette.good;
   context.lineWidth = 2;
   context.setLineDash([7, 4]);
-  context.beginPath();
-  context.moveTo(x, TOP_PX - 4);
-  context.lineTo(x, layout.height);
-  context.stroke();
+  strokeLines(context, [{ x1: x, y1: TOP_PX - 4, x2: x, y2: layout.height }]);
   context.setLineDash([]);
   const label = "network healed";
   const fits = x + 6 + context.measureText(label).width < width;

@@ -7,6 +7,7 @@ import { countFaultRows } from "../../model/fault_bands.ts";
 import type { InstallationSpan, LaneExit, ViewBand } from "../../model/group_layout.ts";
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
 import { describeInstallation, describeView, memberNames } from "../../model/view_change_text.ts";
+import { strokeLines } from "../canvas.ts";
 import { FONT_SIZE_PX, MARGIN_PX, type RenderFrame, xScale } from "./frame.ts";
 
 /** The top of the view bands, below the axis labels. */
@@ -16,6 +17,8 @@ const MIN_STALL_PX = 5;
 /** The distance between the hatching lines of a stall. */
 const HATCH_SPACING_PX = 4;
 const TRANSFER_ICON_HALF_WIDTH_PX = 5;
+/** The lane of a process in a group whose membership never changed. */
+const WHOLE_LANE = { from: -Infinity, to: Infinity, isMember: true };
 
 /** Paints a band for each view, labelled above the lanes with the view's number and members. */
 export function paintViews(context: CanvasRenderingContext2D, frame: RenderFrame): void {
@@ -59,22 +62,19 @@ function viewLabels({ view }: ViewBand, { scene: { names } }: RenderFrame): stri
  * Paints each lane's line: dashed while the process was excluded, and omitted before the process
  * started and after it exited.
  */
-export function paintLaneSegments(context: CanvasRenderingContext2D, frame: RenderFrame): void {
+export function paintLanes(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { group, layout: { shownProcesses, yByProcess }, palette } = frame;
-  if (group === null) return;
+  const memberOpacity = group === null ? 0.7 : 0.9;
   context.strokeStyle = palette.muted;
   context.lineWidth = 1;
   for (const process of shownProcesses) {
     const y = Math.round(yByProcess[process]!) + 0.5;
-    for (const segment of group.lanes[process]!.segments) {
+    for (const segment of group?.lanes[process]?.segments ?? [WHOLE_LANE]) {
       const [left, right] = toPixels(frame, segment);
       if (right <= left) continue;
-      context.globalAlpha = segment.isMember ? 0.9 : 0.45;
+      context.globalAlpha = segment.isMember ? memberOpacity : 0.45;
       context.setLineDash(segment.isMember ? [] : [2, 5]);
-      context.beginPath();
-      context.moveTo(left, y);
-      context.lineTo(right, y);
-      context.stroke();
+      strokeLines(context, [{ x1: left, y1: y, x2: right, y2: y }]);
     }
     context.setLineDash([]);
   }
@@ -103,10 +103,7 @@ function paintExit(
   context.globalAlpha = 1;
   context.strokeStyle = isCrash ? palette.bad : palette.muted;
   context.lineWidth = 3;
-  context.beginPath();
-  context.moveTo(x, y - halfHeightPx);
-  context.lineTo(x, y + halfHeightPx);
-  context.stroke();
+  strokeLines(context, [{ x1: x, y1: y - halfHeightPx, x2: x, y2: y + halfHeightPx }]);
   context.font = `${FONT_SIZE_PX}px ${palette.fontFamily}`;
   context.textAlign = "left";
   context.textBaseline = "middle";

@@ -6,6 +6,7 @@
 import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
+import { strokeLines } from "../canvas.ts";
 import { drawRetransmission, drawSquare, FLIGHT_DASHES, MARKERS } from "./flight_markers.ts";
 import { DIM_OPACITY, isDimmed, type RenderFrame } from "./frame.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
@@ -40,7 +41,7 @@ export function paintMessages(
   context.globalAlpha = 1;
 }
 
-/** Paints all lines of one style together, since each stroke call is slow. */
+/** Paints all lines of one style together. */
 function paintLineGroup(
   context: CanvasRenderingContext2D,
   { palette }: RenderFrame,
@@ -53,12 +54,7 @@ function paintLineGroup(
   context.globalAlpha = OPACITY_BY_EMPHASIS.get(emphasis!) ?? densityOpacity;
   context.lineWidth = emphasis === "highlighted" ? 2.6 : style === "retransmission" ? 2 : 1.2;
   context.setLineDash(FLIGHT_DASHES[style as FlightStyle]);
-  context.beginPath();
-  for (const { x1, y1, x2, y2 } of lines) {
-    context.moveTo(x1, y1);
-    context.lineTo(x2, y2);
-  }
-  context.stroke();
+  strokeLines(context, lines);
 }
 
 /**
@@ -127,12 +123,7 @@ function paintOutlines(
     );
     if (frame.isMoving && outlined.length > MAX_DASHED_OUTLINES) continue;
     context.setLineDash(outlined.length > MAX_DASHED_OUTLINES ? [] : [...dash]);
-    context.beginPath();
-    for (const { x1, y1, x2, y2 } of outlined) {
-      context.moveTo(x1, y1);
-      context.lineTo(x2, y2);
-    }
-    context.stroke();
+    strokeLines(context, outlined);
   }
 }
 

@@ -6,6 +6,7 @@
 
 import { RECEIVE } from "../../../history/journal.ts";
 import { FUTURE, PAST } from "../../model/causal_cones.ts";
+import { strokeLines } from "../canvas.ts";
 import { FONT_SIZE_PX, type RenderFrame, xScale } from "./frame.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
 import { nameOffset } from "./paint_labels.ts";
@@ -70,10 +71,7 @@ function paintBand(
   context.strokeStyle = colour;
   context.lineWidth = BAND_HEIGHT_PX;
   context.setLineDash(isStriped ? [8, 4] : []);
-  context.beginPath();
-  context.moveTo(left, y);
-  context.lineTo(right, y);
-  context.stroke();
+  strokeLines(context, [{ x1: left, y1: y, x2: right, y2: y }]);
   context.setLineDash([]);
 }
 

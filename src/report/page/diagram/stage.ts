@@ -4,20 +4,16 @@ import { NONE } from "../../model/event_index.ts";
 import { nextInStack } from "../../model/event_navigation.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
-import { h, resetCanvas } from "../elements.ts";
+import { resetCanvas } from "../canvas.ts";
+import { h } from "../elements.ts";
 import { isEventShown, type RenderFrame } from "./frame.ts";
 import { listenToGestures } from "./gestures.ts";
 import { eventsAt } from "./hit_testing.ts";
 import { computeVisibleLines, type PaintedLines } from "./message_lines.ts";
-import { paintAxis, paintLanes } from "./paint_axis.ts";
+import { paintAxis } from "./paint_axis.ts";
 import { paintCurrentStep } from "./paint_current_step.ts";
 import { paintFaults } from "./paint_faults.ts";
-import {
-  describeGroupAt,
-  paintLaneSegments,
-  paintViewInstallations,
-  paintViews,
-} from "./paint_group.ts";
+import { describeGroupAt, paintLanes, paintViewInstallations, paintViews } from "./paint_group.ts";
 import { paintHoldBacks } from "./paint_hold_backs.ts";
 import { paintLabels, placeLabels } from "./paint_labels.ts";
 import { findVisibleEvents, paintMarks, type VisibleEvents } from "./paint_marks.ts";
@@ -181,8 +177,7 @@ export class Stage {
       paintViews(context, frame);
       paintFaults(context, frame);
       paintCones(context, frame);
-      if (frame.group === null) paintLanes(context, frame);
-      else paintLaneSegments(context, frame);
+      paintLanes(context, frame);
       paintHoldBacks(context, frame);
       paintMessages(context, frame, paintedLines);
       const labels = placeLabels(context, frame, visible);

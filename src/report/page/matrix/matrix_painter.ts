@@ -119,7 +119,6 @@ export class MatrixPainter {
 
   paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Highlights): void {
     const { width, gutter } = geometry.dimensions;
-    context.clearRect(0, 0, width, geometry.height);
     context.font = FONT;
     context.textBaseline = "middle";
     context.save();

@@ -1,6 +1,7 @@
 /** An interactive matrix that can be scrolled, pointed at, and explored with the arrow keys. */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
+import { resetCanvas } from "../canvas.ts";
 import { h, runKeyAction } from "../elements.ts";
 import type { Cell } from "./matrix_geometry.ts";
 import { MatrixGeometry } from "./matrix_geometry.ts";
@@ -233,13 +234,8 @@ export class MatrixView {
     const geometry = this.geometry;
     const { height, dimensions: { width } } = geometry;
     if (width === 0) return;
-    const pixelRatio = devicePixelRatio;
-    this.#canvas.width = Math.round(width * pixelRatio);
-    this.#canvas.height = Math.round(height * pixelRatio);
-    this.#canvas.style.width = `${width}px`;
-    this.#canvas.style.height = `${height}px`;
+    resetCanvas(this.#canvas, width, height);
     this.#updateTrack();
-    this.#context.setTransform(pixelRatio, 0, 0, pixelRatio, 0, 0);
     this.#painter.paint(this.#context, geometry, {
       cursor: this.#cursor,
       sameMessageCells: this.#findSameMessageCells(),
