@@ -37,6 +37,13 @@ export interface ReportData {
   readonly historyReport?: object;
 }
 
+/** Returns the data of a report that has only these parts. */
+export function createReportData(
+  parts: Pick<ReportData, "title" | "provenance" | "summary"> & Partial<ReportData>,
+): ReportData {
+  return { format: REPORT_FORMAT, runs: [], ring: null, gossip: null, persistent: null, ...parts };
+}
+
 /** A run as a list of events. The texts have no full stop. */
 export interface ListedRun {
   readonly violations: readonly { readonly property: string; readonly sentence: string }[];

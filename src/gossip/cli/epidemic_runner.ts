@@ -8,9 +8,8 @@ import type { NumberRange } from "../../cli/values/numbers.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
-import type { Provenance } from "../../report/report_data.ts";
+import { createReportData, type Provenance } from "../../report/report_data.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
-import { createReportData } from "../../simulation/cli/simulation_report.ts";
 import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import {
   epidemicCurves,

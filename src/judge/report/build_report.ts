@@ -1,24 +1,19 @@
 /** Builds the report data for judged histories. */
 
 import { plural } from "../../base/plural.ts";
-import { type Provenance, REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import { createReportData, type Provenance, type ReportData } from "../../report/report_data.ts";
 import type { HistoryReport, ReportedHistory } from "./history_report.ts";
 
 export function buildJudgeReport(historyReport: HistoryReport, provenance: Provenance): ReportData {
   const { histories } = historyReport;
-  return {
-    format: REPORT_FORMAT,
+  return createReportData({
     title: histories.length === 1
       ? histories[0]!.name
       : plural(histories.length, "history", "histories"),
     provenance,
     summary: histories.flatMap(summarize),
-    runs: [],
-    ring: null,
-    gossip: null,
-    persistent: null,
     historyReport,
-  };
+  });
 }
 
 /** Returns the sentences that a browser without JavaScript shows. */

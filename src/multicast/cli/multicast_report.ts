@@ -8,9 +8,9 @@ import { describeViewChangeCosts } from "../../report/model/view_change_text.ts"
 import { describeOverload } from "../../report/overload_text.ts";
 import { describeBottleneck } from "../../report/path_text.ts";
 import {
+  createReportData,
   type MulticastRunReport,
   type Provenance,
-  REPORT_FORMAT,
   type ReportData,
   type ReportedProcess,
   type ReportedVerdict,
@@ -64,8 +64,7 @@ export function buildMulticastReport(
     (isUnfinished(runReport) && runReport.summary.properties.total !== "violated")
   );
   const facts = linksOrigin === null ? [] : [["One-way delays", linksOrigin] as const];
-  return {
-    format: REPORT_FORMAT,
+  return createReportData({
     title: commonTitle(runReports, isPlanned),
     provenance: { ...provenance, facts: [...provenance.facts, ...facts] },
     summary: [
@@ -85,10 +84,7 @@ export function buildMulticastReport(
       ...describeNotation(runReports),
     ],
     runs: runReports,
-    ring: null,
-    gossip: null,
-    persistent: null,
-  };
+  });
 }
 
 /** Explains the notation for messages in the findings. */

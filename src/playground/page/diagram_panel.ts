@@ -6,21 +6,16 @@ import { SpaceTimeDiagram } from "../../report/page/diagram/space_time_diagram.t
 import { h } from "../../report/page/elements.ts";
 import { loadRuns } from "../../report/page/page_data.ts";
 import { type LoadedRun, Selection } from "../../report/page/section.ts";
-import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import { createReportData, type ReportData } from "../../report/report_data.ts";
 import { ringSection } from "../../token_ring/report/page/ring_section.ts";
 import type { DiagramData } from "../model/run_state.ts";
 import type { Player } from "./player.ts";
 
-const EMPTY_REPORT: ReportData = {
-  format: REPORT_FORMAT,
+const EMPTY_REPORT: ReportData = createReportData({
   title: "",
   provenance: { version: "", command: null, facts: [] },
   summary: [],
-  runs: [],
-  ring: null,
-  gossip: null,
-  persistent: null,
-};
+});
 
 export class DiagramPanel {
   readonly element: HTMLDetailsElement;

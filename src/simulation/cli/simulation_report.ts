@@ -6,7 +6,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
-import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import { createReportData, type ReportData } from "../../report/report_data.ts";
 import type { ReportedRun } from "../../report/simulated_run.ts";
 import type { BugDescription, SelectedRun } from "./campaign_plan.ts";
 import { describeSkipped, type FinishedRun } from "./finished_run.ts";
@@ -59,14 +59,6 @@ export async function reportCampaign<Run extends FinishedRun>(
     ...reporter.createPart(run, { seed, runs, failedRuns, counts: plan.listCountRows(faults) }),
   });
   await writeReport(file, data, terminal);
-}
-
-/** Returns the data of a report that has no runs of ordered multicast. */
-export function createReportData(
-  parts: Pick<ReportData, "title" | "provenance" | "summary"> & ReportPart,
-): ReportData {
-  const emptyParts = { ring: null, gossip: null, persistent: null };
-  return { format: REPORT_FORMAT, runs: [], ...emptyParts, ...parts };
 }
 
 /** Returns the report's row about the planted bug, if there is one. */

@@ -7,8 +7,8 @@ import { buildRunSummary } from "../../multicast/cli/summarize_run.ts";
 import { ownVariable } from "../../os/environment.ts";
 import { chooseIndexFile } from "../../report/cli/write_report.ts";
 import {
+  createReportData,
   type MulticastRunReport,
-  REPORT_FORMAT,
   type ReportData,
 } from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
@@ -41,8 +41,7 @@ export async function buildTestReport(
     statsText: run.describeStats(summary),
   });
   const sentences = [...verdictText, ...warnings.map(({ text }) => `Warning: ${text}`)];
-  return {
-    format: REPORT_FORMAT,
+  return createReportData({
     title: student === undefined ? title : `${student}, ${title}`,
     ...student !== undefined && { classIndex: await chooseIndexFile(dirname(file)) },
     provenance: {
@@ -53,11 +52,8 @@ export async function buildTestReport(
     },
     summary: testRun.hasPackets ? sentences.map(unescapeQuotes) : sentences,
     runs: deliveries === null ? [] : [await buildDeliveryReport(run, deliveries)],
-    ring: null,
-    gossip: null,
-    persistent: null,
     testRun,
-  };
+  });
 }
 
 async function buildDeliveryReport(

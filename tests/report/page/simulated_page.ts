@@ -20,9 +20,8 @@ import type { PersistentReport } from "../../../src/persistent/report/persistent
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
-import type { ReportData } from "../../../src/report/report_data.ts";
+import { createReportData, type ReportData } from "../../../src/report/report_data.ts";
 import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
-import { createReportData } from "../../../src/simulation/cli/simulation_report.ts";
 import { RING_REPORTER } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { findRingViolations } from "../../../src/token_ring/cli/ring_run.ts";
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
