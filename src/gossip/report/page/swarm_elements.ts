@@ -8,8 +8,10 @@ import {
   formatSpan,
   formatTimestamp,
 } from "../../../report/model/formats.ts";
-import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
-import { type TimeSpan, windowBefore } from "../../../report/model/lanes/window_bounds.ts";
+import {
+  chooseInitialViolation,
+  type LocatedViolation,
+} from "../../../report/model/lanes/violation_marks.ts";
 import { type Chart, createChart, dataTable } from "../../../report/page/chart.ts";
 import type { Child } from "../../../report/page/elements.ts";
 import { h } from "../../../report/page/elements.ts";
@@ -55,17 +57,13 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
   const durationsChart = speedChart(swarm);
   const violations = swarmViolations(swarm);
   const violation = chooseInitialViolation(violations);
-  const window = violation && windowBefore(violation.at, swarmSteps(swarm, null));
-  const timeline = timelineChart(swarm, window, selector, [reachChart, durationsChart]);
-  if (violation !== null) timeline.show(violation.at);
+  const timeline = timelineChart(swarm, violation, selector, [reachChart, durationsChart]);
   return [
     ...createRunHeadline(swarm.run, summary, violation),
     timeline.element,
-    nodes.length > MAX_LANES ? createOmittedNote(nodes.length - MAX_LANES, "nodes") : null,
+    createOmittedNote(Math.max(0, nodes.length - MAX_LANES), "nodes"),
     createOmittedNote(rumorsOmitted, "rumors"),
-    rumors.length === 0 ? null : h("p", {}, details),
-    rumors.length === 0 ? null : reachChart.element,
-    rumors.length === 0 ? null : durationsChart.element,
+    ...rumors.length === 0 ? [] : [h("p", {}, details), reachChart.element, durationsChart.element],
     createRunVerdict(swarm.run, createViolationLinks(violations, selector, timeline)),
   ];
 }
@@ -225,7 +223,7 @@ function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): Duration
 
 function timelineChart(
   swarm: GossipSwarmReport,
-  initialWindow: TimeSpan | null,
+  violation: LocatedViolation | null,
   selector: Dropdown,
   linkedCharts: readonly Chart[],
 ) {
@@ -233,7 +231,7 @@ function timelineChart(
   return createTimeline({
     title: "Uptime and faults",
     durationMs,
-    initialWindow,
+    violation,
     selector: swarm.rumors.length === 0 ? null : selector.element,
     items: () => swarmLanes(swarm, selector.value),
     steps: () => swarmSteps(swarm, selector.value),

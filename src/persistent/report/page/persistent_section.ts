@@ -5,8 +5,10 @@
 
 import { plural } from "../../../base/plural.ts";
 import { formatCount, formatSpan, formatTimestamp } from "../../../report/model/formats.ts";
-import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
-import { type TimeSpan, windowBefore } from "../../../report/model/lanes/window_bounds.ts";
+import {
+  chooseInitialViolation,
+  type LocatedViolation,
+} from "../../../report/model/lanes/violation_marks.ts";
 import { type Chart, dataTable } from "../../../report/page/chart.ts";
 import { h, scrollBox, sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
@@ -63,9 +65,7 @@ export const persistentSection: Section = ({ report }) => {
   const delaysChart = delayChart(persistent);
   const violations = persistentViolations(persistent);
   const violation = chooseInitialViolation(violations);
-  const window = violation && windowBefore(violation.at, persistentSteps(persistent, null));
-  const lanes = lanesChart(persistent, window, messageDropdown, [delaysChart]);
-  if (violation !== null) lanes.show(violation.at);
+  const lanes = lanesChart(persistent, violation, messageDropdown, [delaysChart]);
   return sectionElement(
     "persistent",
     "Persistent multicast",
@@ -129,7 +129,7 @@ function describeCatchUp({ to, missesUntil }: MemberPeriod): string {
 
 function lanesChart(
   report: PersistentReport,
-  initialWindow: TimeSpan | null,
+  violation: LocatedViolation | null,
   messageDropdown: Dropdown,
   linkedCharts: readonly Chart[],
 ) {
@@ -137,7 +137,7 @@ function lanesChart(
   return createTimeline({
     title: "Online periods and deliveries",
     durationMs,
-    initialWindow,
+    violation,
     selector: report.messages.length === 0 ? null : messageDropdown.element,
     items: () =>
       persistentLanes(report, messageDropdown.value, (message) => messageDropdown.select(message)),

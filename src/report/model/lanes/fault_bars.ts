@@ -52,18 +52,11 @@ export function buildProcessFaultBars(
   laneOf: (process: number) => number,
   durationMs: number,
 ): LaneBar[] {
-  return faults.flatMap(({ kind, process, at, end }) =>
-    process === null ? [] : [createBar({
-      kind,
-      lane: laneOf(process),
-      from: at,
-      to: end ?? durationMs,
-      top: 0.02,
-      bottom: 0.98,
-      ...STYLES[kind],
-      tooltip: `${names[process] ?? process}: ${STYLES[kind].label}\n${formatInterval(at, end)}`,
-    })]
-  );
+  return faults.flatMap((fault) => {
+    const { process } = fault;
+    if (process === null) return [];
+    return faultBar(fault, names[process] ?? String(process), laneOf(process), durationMs);
+  });
 }
 
 /** Like `buildProcessFaultBars`, for a server without a process number, such as the coordinator. */
@@ -73,23 +66,21 @@ export function buildServerFaultBars(
   lane: number,
   durationMs: number,
 ): LaneBar[] {
-  const serverFaults = faults.filter(({ process, links }) =>
-    process === null && links.length === 0
-  );
-  return serverFaults.map(({ kind, at, end }) =>
-    createBar({
-      kind,
-      lane,
-      from: at,
-      to: end ?? durationMs,
-      top: 0.02,
-      bottom: 0.98,
-      ...STYLES[kind],
-      tooltip: kind in INSTANT_FAULT_NAMES
-        ? `${name}: ${INSTANT_FAULT_NAMES[kind]}\n${formatTimestamp(at)}`
-        : `${name}: ${STYLES[kind].label}\n${formatInterval(at, end)}`,
-    })
-  );
+  return faults.filter(({ process, links }) => process === null && links.length === 0)
+    .map((fault) => faultBar(fault, name, lane, durationMs));
+}
+
+function faultBar(
+  { kind, at, end }: FaultSpan,
+  name: string,
+  lane: number,
+  durationMs: number,
+): LaneBar {
+  const tooltip = kind in INSTANT_FAULT_NAMES
+    ? `${name}: ${INSTANT_FAULT_NAMES[kind]}\n${formatTimestamp(at)}`
+    : `${name}: ${STYLES[kind].label}\n${formatInterval(at, end)}`;
+  const extent = { from: at, to: end ?? durationMs, top: 0.02, bottom: 0.98 };
+  return createBar({ kind, lane, ...extent, ...STYLES[kind], tooltip });
 }
 
 /** Lays out link faults in separate lanes at the top. */

@@ -7,7 +7,8 @@ import type { FaultSpan } from "../../../history/network_trace.ts";
 import { formatTimestamp } from "../../model/formats.ts";
 import { buildFaultTableRows } from "../../model/lanes/fault_bars.ts";
 import type { LaneItems } from "../../model/lanes/lane_items.ts";
-import { type TimeSpan, WindowBounds } from "../../model/lanes/window_bounds.ts";
+import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
+import { type TimeSpan, windowBefore, WindowBounds } from "../../model/lanes/window_bounds.ts";
 import type { Step } from "../../model/steps/step.ts";
 import { type Chart, type ChartOptions, createChart, dataTable } from "../chart.ts";
 import { h, type KeyActions, labelledButton, runKeyAction } from "../elements.ts";
@@ -19,8 +20,10 @@ export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   /** Returns what to draw, which may depend on a selection. */
   readonly items: () => LaneItems;
   readonly durationMs: number;
-  /** The initial time window; null for the whole run. */
-  readonly initialWindow: TimeSpan | null;
+  /** The violation at which the timeline opens, if any. */
+  readonly violation: LocatedViolation | null;
+  /** Null for the whole run. By default, the window has the steps that led to the violation. */
+  readonly initialWindow?: TimeSpan | null;
   /** A control that selects a message, shown beside the buttons. */
   readonly selector?: HTMLElement | null;
   /** Returns the steps, which may also depend on the selection. */
@@ -46,10 +49,10 @@ const MAX_LANE_PX = 46;
 
 const ZOOM_FACTOR = 0.5;
 
-export function createTimeline(
-  { items, durationMs, initialWindow, selector = null, steps, names, linkedCharts, ...options }:
-    TimelineOptions,
-): Timeline {
+export function createTimeline(options: TimelineOptions): Timeline {
+  const { items, durationMs, violation, selector = null, steps, names, linkedCharts } = options;
+  const initialSteps = steps();
+  const { initialWindow = violation && windowBefore(violation.at, initialSteps) } = options;
   const bounds = new WindowBounds(durationMs);
   const lanes = items().lanes;
   const laneHeight = Math.min(MAX_LANE_PX, Math.max(MIN_LANE_PX, TARGET_HEIGHT_PX / lanes.length));
@@ -116,18 +119,17 @@ export function createTimeline(
   });
   plot.after(stepper.element);
   stepper.listenTo(chart.element);
-  stepper.show(steps());
-  return {
-    ...chart,
-    redraw: () => {
-      chart.redraw();
-      stepper.replace(steps());
-    },
-    show: (at) => {
-      reveal(at);
-      stepper.follow((cursor) => cursor.goToTime(at));
-    },
+  stepper.show(initialSteps);
+  const show = (at: number) => {
+    reveal(at);
+    stepper.follow((cursor) => cursor.goToTime(at));
   };
+  if (violation !== null) show(violation.at);
+  const redraw = () => {
+    chart.redraw();
+    stepper.replace(steps());
+  };
+  return { ...chart, redraw, show };
 }
 
 /**

@@ -4,7 +4,10 @@
  */
 
 import { plural } from "../../../base/plural.ts";
-import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
+import {
+  chooseInitialViolation,
+  type LocatedViolation,
+} from "../../../report/model/lanes/violation_marks.ts";
 import type { TimeSpan } from "../../../report/model/lanes/window_bounds.ts";
 import type { Chart } from "../../../report/page/chart.ts";
 import { sectionElement } from "../../../report/page/elements.ts";
@@ -38,8 +41,7 @@ export const ringSection: Section = ({ report }) => {
   const linkedCharts = [fencesChart(ring), waitsChart(ring)];
   const violations = ringViolations(ring);
   const violation = chooseInitialViolation(violations, ring.focusAt ?? 0);
-  const timeline = createRingTimeline(ring, violation?.at ?? ring.focusAt, linkedCharts);
-  if (violation !== null) timeline.show(violation.at);
+  const timeline = createRingTimeline(ring, violation, linkedCharts);
   return sectionElement(
     "ring",
     "Token ring",
@@ -56,7 +58,7 @@ export const ringSection: Section = ({ report }) => {
 
 function createRingTimeline(
   ring: RingReport,
-  focusAt: number | null,
+  violation: LocatedViolation | null,
   linkedCharts: readonly Chart[],
 ) {
   const { durationMs, visits, requests } = ring;
@@ -71,7 +73,8 @@ function createRingTimeline(
     description: `${plural(ring.nodes.length, "node")}, one lane each: ` +
       `${plural(visits.items.length, "visit")} of the token and ` +
       `${plural(requests.items.length, "request")} for the lock`,
-    initialWindow: initialWindow(ring, focusAt),
+    violation,
+    initialWindow: initialWindow(ring, violation?.at ?? ring.focusAt),
     legend: createLegend([
       { icon: ICONS.use, text: "holds the lock, with its fencing number" },
       { icon: ICONS.wait, text: "waits for the lock" },
