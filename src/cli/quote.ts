@@ -1,5 +1,7 @@
 /** Sanitizes untrusted text for one-line messages and for the terminal. */
 
+import { formatList } from "../base/plural.ts";
+
 const MAX_QUOTED_LENGTH = 80;
 // Control characters, including C1, and the two separators that count as line breaks.
 // deno-lint-ignore no-control-regex
@@ -120,11 +122,6 @@ export class TerminalSanitizer {
 export function nameList(names: readonly string[], maxNames = 8): string {
   const listedNames = names.slice(0, maxNames).map(escapeControls);
   const omittedCount = names.length - listedNames.length;
-  if (omittedCount > 0) {
-    return `${listedNames.join(", ")} and ${omittedCount} ${
-      omittedCount === 1 ? "other" : "others"
-    }`;
-  }
-  const last = listedNames.pop() ?? "nobody";
-  return listedNames.length === 0 ? last : `${listedNames.join(", ")} and ${last}`;
+  if (omittedCount > 0) listedNames.push(`${omittedCount} other${omittedCount === 1 ? "" : "s"}`);
+  return listedNames.length === 0 ? "nobody" : formatList(listedNames);
 }

@@ -1,6 +1,6 @@
 /** Describes views and view changes in English. */
 
-import { plural } from "../../base/plural.ts";
+import { formatList, plural } from "../../base/plural.ts";
 import type { Departure } from "../../history/journal.ts";
 import type { ReportedView, ViewInstallation } from "../report_data.ts";
 import { formatMillis } from "./event_text.ts";
@@ -24,7 +24,7 @@ export function describeMembershipChanges(
     processes: readonly number[],
     [singularVerb, pluralVerb]: readonly [string, string],
   ) =>
-    `${joinWithAnd(processes.map((process) => processName(names, process)))} ${
+    `${formatList(processes.map((process) => processName(names, process)))} ${
       processes.length === 1 ? singularVerb : pluralVerb
     }`;
   return [
@@ -37,10 +37,6 @@ export function describeMembershipChanges(
         describeProcesses(joiners, hasRejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
       ),
   ];
-}
-
-function joinWithAnd(items: readonly string[]): string {
-  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
 /** Returns the members' names, separated by commas. */

@@ -1,6 +1,7 @@
 /** The distribution of latencies, with a curve for each run. */
 
 import * as Plot from "@observablehq/plot";
+import { formatList } from "../../../base/plural.ts";
 import { sum } from "../../../base/sum.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
 import { type Chart, createChart, dataTable } from "../chart.ts";
@@ -195,7 +196,7 @@ function createNotes(curves: readonly Curve[], kind: LatencyKind): HTMLElement |
   const notes = [
     ...describeUncounted(curves, kind),
     ...findCoincidingCurves(curves).map((group) =>
-      `${joinWithAnd(group.map((i) => curves[i]!.name))} coincide: the wider lines are underneath.`
+      `${formatList(group.map((i) => curves[i]!.name))} coincide: the wider lines are underneath.`
     ),
     ...(isClamped ? [`Times below ${MIN_LOG_MS} ms are drawn at ≤ ${MIN_LOG_MS}.`] : []),
   ];
@@ -215,11 +216,6 @@ function describeUncounted(curves: readonly Curve[], kind: LatencyKind): string[
       counts.join(", ")
     }.`,
   ];
-}
-
-/** Formats `a and b` or `a, b and c`. */
-function joinWithAnd(names: readonly string[]): string {
-  return `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 
 /**
