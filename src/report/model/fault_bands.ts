@@ -5,6 +5,7 @@
 
 import type { NetworkTrace, TracedFault } from "../../history/network_trace.ts";
 import { formatMillis } from "./event_text.ts";
+import { assignRows } from "./lanes/lane_items.ts";
 
 /** A fault as a band over the lanes. */
 export interface FaultBand {
@@ -27,13 +28,13 @@ export function buildFaultBands(
   startAt: number,
   names: readonly string[],
 ): FaultBand[] {
-  const rowEnds: number[] = [];
-  return [...trace.faults].sort((a, b) => a.at - b.at).map((fault) => {
-    const from = fault.at - startAt;
+  const bands = trace.faults.toSorted((a, b) => a.at - b.at).map((fault) => {
     const to = fault.end === null ? Infinity : fault.end - startAt;
-    const row = fault.process === null ? allocateRow(rowEnds, from, to) : 0;
-    return { fault, from, to, label: faultLabel(fault, names), row };
+    return { fault, from: fault.at - startAt, to, label: faultLabel(fault, names), row: 0 };
   });
+  const linkBands = bands.filter(({ fault }) => fault.process === null);
+  assignRows(linkBands, MAX_ROWS).forEach((row, i) => linkBands[i]!.row = row);
+  return bands;
 }
 
 /** Counts the rows that link faults occupy. */
@@ -46,13 +47,6 @@ export function describeFault({ label, from, to, fault }: FaultBand): string {
   if (to === Infinity || fault.kind === "crash") return `${label} at ${formatMillis(from)}`;
   const startText = from < 0 ? "before the first event" : formatMillis(from);
   return `${label} from ${startText} to ${formatMillis(to)}`;
-}
-
-function allocateRow(rowEnds: number[], from: number, to: number): number {
-  let row = rowEnds.findIndex((end) => end <= from);
-  if (row < 0) row = Math.min(rowEnds.length, MAX_ROWS - 1);
-  rowEnds[row] = Math.max(rowEnds[row] ?? -Infinity, to);
-  return row;
 }
 
 const FAULT_ADJECTIVES: Readonly<Record<TracedFault["kind"], string>> = {

@@ -49,14 +49,16 @@ export interface Scene extends EventContext {
   readonly healedAt: number | null;
 }
 
+export function indexEvents(
+  { log, processes }: MulticastRunReport,
+  events: EventColumns,
+): EventIndex {
+  return new EventIndex(events, processes.length, log?.deliveredBefore, senderNames(processes));
+}
+
 export function createScene(report: MulticastRunReport, events: EventColumns): Scene {
   const { log, trace, verdicts, processes } = report;
-  const index = new EventIndex(
-    events,
-    processes.length,
-    log?.deliveredBefore,
-    senderNames(processes),
-  );
+  const index = indexEvents(report, events);
   const names = processLabels(processes);
   const startAt = log?.startAt ?? 0;
   const timeAxis = buildTimeAxis(index);

@@ -1,8 +1,8 @@
 /** Reads and unpacks the data embedded in the page. */
 
 import type { EventColumns } from "../event_columns.ts";
-import { EventIndex } from "../model/event_index.ts";
-import { senderNames } from "../model/formats.ts";
+import type { EventIndex } from "../model/event_index.ts";
+import { indexEvents } from "../model/scene.ts";
 import { unpackLog, unpackMatrix } from "../packed_log.ts";
 import type { MulticastRunReport } from "../report_data.ts";
 import type { LoadedRun } from "./section.ts";
@@ -46,15 +46,6 @@ const indexCache = new WeakMap<EventColumns, EventIndex>();
 /** Returns the cached index of a run's events; null if the run has no logs. */
 export function getEventIndex({ events, report }: LoadedRun): EventIndex | null {
   if (events === null) return null;
-  let index = indexCache.get(events);
-  if (index === undefined) {
-    index = new EventIndex(
-      events,
-      report.processes.length,
-      report.log?.deliveredBefore,
-      senderNames(report.processes),
-    );
-    indexCache.set(events, index);
-  }
-  return index;
+  if (!indexCache.has(events)) indexCache.set(events, indexEvents(report, events));
+  return indexCache.get(events)!;
 }

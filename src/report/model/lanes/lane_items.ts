@@ -108,7 +108,7 @@ export function assignRows(
   return spans.map(({ from, to }) => {
     const freeRow = freeFrom.findIndex((time) => time <= from);
     const row = freeRow >= 0 ? freeRow : Math.min(freeFrom.length, maxRows - 1);
-    freeFrom[row] = Math.max(to, freeFrom[row] ?? 0);
+    freeFrom[row] = Math.max(to, freeFrom[row] ?? to);
     return row;
   });
 }

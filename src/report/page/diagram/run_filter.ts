@@ -17,30 +17,6 @@ import { filterScene, type Scene } from "../../model/scene.ts";
 import { h, linkButton } from "../elements.ts";
 import { type FilterChoices, FilterForm, NO_FILTER } from "./filter_form.ts";
 
-/** A note that the diagram shows an excerpt, with a button that shows everything. */
-class ExcerptNote {
-  readonly element: HTMLElement;
-  readonly #text = h("span");
-
-  constructor(showEverything: () => void) {
-    const button = linkButton("Show everything", showEverything);
-    this.element = h("p", { class: "diagram-excerpt", hidden: true }, this.#text, " ", button);
-  }
-
-  get isShown(): boolean {
-    return !this.element.hidden;
-  }
-
-  show(scene: Scene, excerpt: Excerpt): void {
-    this.element.hidden = false;
-    this.#text.textContent = describeExcerpt(scene, excerpt);
-  }
-
-  hide(): void {
-    this.element.hidden = true;
-  }
-}
-
 function describeExcerpt(
   { index, report }: Scene,
   { hiddenProcesses, messages, description }: Excerpt,
@@ -75,7 +51,9 @@ export interface DiagramOptions {
 
 export class RunFilter {
   readonly #form: FilterForm;
-  readonly #note: ExcerptNote;
+  /** Says that the diagram shows an excerpt, and is hidden otherwise. */
+  readonly #note = h("p", { class: "diagram-excerpt", hidden: true });
+  readonly #noteText = h("span");
   readonly #onChange: () => void;
   readonly #options: DiagramOptions;
 
@@ -87,19 +65,19 @@ export class RunFilter {
     this.#onChange = onChange;
     this.#options = options;
     this.#form = new FilterForm(() => {
-      this.#note.hide();
+      this.#note.hidden = true;
       onChange();
     });
-    this.#note = new ExcerptNote(showAll);
+    this.#note.append(this.#noteText, " ", linkButton("Show everything", showAll));
   }
 
   get elements(): { readonly form: HTMLElement; readonly note: HTMLElement } {
-    return { form: this.#form.element, note: this.#note.element };
+    return { form: this.#form.element, note: this.#note };
   }
 
   /** The message filter, and whether it is an automatic excerpt. */
   get current(): { readonly filter: MessageFilter; readonly isExcerpt: boolean } {
-    return { filter: this.#form.filter.messages, isExcerpt: this.#note.isShown };
+    return { filter: this.#form.filter.messages, isExcerpt: !this.#note.hidden };
   }
 
   /** Resets the filter for a new run. */
@@ -158,7 +136,7 @@ export class RunFilter {
     if (!events.some((event) => isFilteredOut(event) || hiddenProcesses.has(process[event]!))) {
       return;
     }
-    if (this.#note.isShown) this.#showExcerpt(scene, events[0]!);
+    if (!this.#note.hidden) this.#showExcerpt(scene, events[0]!);
     else {
       const neededProcesses = new Set(events.map((event) => process[event]!));
       this.#form.set({
@@ -173,9 +151,9 @@ export class RunFilter {
 
   /** Shows all processes and messages if the current filter is an excerpt. */
   endExcerpt(): void {
-    if (!this.#note.isShown) return;
+    if (this.#note.hidden) return;
     this.#form.set(NO_FILTER);
-    this.#note.hide();
+    this.#note.hidden = true;
     this.#onChange();
   }
 
@@ -184,14 +162,14 @@ export class RunFilter {
     const showsWholeRun = this.#options.isLive === true ||
       (scene.opensAtViewChange && event === NONE);
     const excerpt = showsWholeRun ? null : chooseExcerpt(scene, event);
-    this.#note.hide();
+    this.#note.hidden = excerpt === null;
     if (excerpt === null) return this.#form.set(NO_FILTER);
     const { index } = scene;
     const { hiddenProcesses, messages } = excerpt;
     const messageIds = messages.map((m) => ({ sender: index.senderOf(m), seq: index.seqOf(m) }));
     const nameOf = (sender: number) => index.senderNames[sender] ?? String(sender);
     this.#form.set({ hiddenProcesses, messages: MessageFilter.of(messageIds, nameOf) });
-    this.#note.show(scene, excerpt);
+    this.#noteText.textContent = describeExcerpt(scene, excerpt);
   }
 }
 

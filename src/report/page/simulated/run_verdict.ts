@@ -8,7 +8,11 @@ import { capitalize, formatCount } from "../../model/formats.ts";
 import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
 import type { Excerpt, PropertyVerdict, ReportedRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
-import { createPropertyTable, type PropertyRow } from "../verdict/property_table.ts";
+import {
+  createPropertyTable,
+  createWitnessLink,
+  type PropertyRow,
+} from "../verdict/property_table.ts";
 import { createViolationBanner, describeViolation } from "../verdict/violation_banner.ts";
 
 /** For each property, a function that shows its violation. */
@@ -73,13 +77,6 @@ function toRow(verdict: PropertyVerdict, links: ViolationLinks): PropertyRow {
   if (sentence === null) return { ...verdict, outcome: "holds", evidence: null };
   const evidence = createWitnessLink(`${capitalize(sentence)}.`, links.get(property));
   return { ...verdict, outcome: "violated", evidence };
-}
-
-/** Shows the description of a violation, as a button if the timeline can show it. */
-function createWitnessLink(text: string, showViolation: (() => void) | undefined): HTMLElement {
-  return showViolation === undefined
-    ? h("span", { class: "witness" }, text)
-    : h("button", { type: "button", class: "witness link", onclick: showViolation }, text);
 }
 
 /** Lists the non-zero counts. */

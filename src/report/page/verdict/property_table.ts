@@ -33,3 +33,13 @@ function createRow(row: PropertyRow): HTMLElement {
     h("td", {}, meaning, evidence),
   );
 }
+
+/** Shows the description of a violation, as a button if the page can show it. */
+export function createWitnessLink(
+  text: string,
+  showViolation: (() => void) | undefined,
+): HTMLElement {
+  return showViolation === undefined
+    ? h("span", { class: "witness" }, text)
+    : h("button", { type: "button", class: "witness link", onclick: showViolation }, text);
+}

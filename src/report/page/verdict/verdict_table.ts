@@ -19,6 +19,7 @@ import { nameRuns } from "../labels.ts";
 import { getEventIndex } from "../page_data.ts";
 import type { LoadedRun, PageContext } from "../section.ts";
 import { createOutcomeMark } from "./outcome_mark.ts";
+import { createWitnessLink } from "./property_table.ts";
 
 /** The meaning of each property, shown as a tooltip. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -264,13 +265,13 @@ function createFindingItem(
     createOutcomeMark(outcome, isPropertyRequired(verdict)),
     h("span", { class: "muted" }, ` (${describePropertyStatus(verdict)}): `),
     outcome === "violated"
-      ? createWitnessLink(context, run, runIndex, verdict)
+      ? createWitness(context, run, runIndex, verdict)
       : h("span", {}, withFullStop(verdict.reason ?? "Unknown")),
   );
 }
 
 /** Shows the description of a violation, as a button if the report contains the event. */
-function createWitnessLink(
+function createWitness(
   { selection }: PageContext,
   run: LoadedRun,
   runIndex: number,
@@ -279,9 +280,8 @@ function createWitnessLink(
   const text = withFullStop(verdict.sentence ?? "Violated");
   const index = getEventIndex(run);
   const event = index === null ? NONE : findVerdictEvent(index, verdict);
-  if (event === NONE) return h("span", { class: "witness" }, text);
   const showViolation = () => selection.select({ runIndex, event, reveal: true });
-  return h("button", { type: "button", class: "witness link", onclick: showViolation }, text);
+  return createWitnessLink(text, event === NONE ? undefined : showViolation);
 }
 
 function withFullStop(text: string): string {
