@@ -5,6 +5,7 @@
 
 import process from "node:process";
 import { counter, gauge, labeled, type Metrics } from "../os/metrics.ts";
+import { tryToRead } from "../os/open_files.ts";
 import { BUILD_DESCRIPTION } from "./version.ts";
 
 const US_PER_S = 1e6;
@@ -32,9 +33,6 @@ export const PROCESS_METRICS: Metrics<unknown> = {
 };
 
 function countOpenFiles(): number | null {
-  try {
-    return Array.from(Deno.readDirSync("/proc/self/fd")).length - 1; // The listing itself uses one descriptor.
-  } catch {
-    return null; // Either /proc is missing, or no descriptor is left to read it.
-  }
+  // The listing itself uses one descriptor. It fails without /proc, or if no descriptor is left.
+  return tryToRead(() => Array.from(Deno.readDirSync("/proc/self/fd")).length - 1);
 }

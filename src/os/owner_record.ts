@@ -1,6 +1,7 @@
 /** The contents of an owner file (see `ownership.ts`), and what they show about the owner. */
 
 import { existsSync, statfsSync, type Stats } from "node:fs";
+import { tryToRead } from "./open_files.ts";
 import { ownIdentity, processState } from "./process_identity.ts";
 
 const FORMAT = "mpcomm owner 1";
@@ -97,12 +98,9 @@ export function ownerState(
   return hasRebooted || isCopy ? "presumed-gone" : "unknown";
 }
 
+/** Only Linux has one, and not in every container. */
 function machineId(): string {
-  try {
-    return Deno.readTextFileSync("/etc/machine-id").trim();
-  } catch {
-    return ""; // Only Linux has one, and not in every container.
-  }
+  return tryToRead(() => Deno.readTextFileSync("/etc/machine-id").trim()) ?? "";
 }
 
 function isLocal(folder: string): boolean {

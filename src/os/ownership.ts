@@ -13,6 +13,7 @@ import { dirname } from "node:path";
 import { renameFile, syncFolderSync, syncOptions } from "./durable_file.ts";
 import { inheritPermissions, OWNER_ONLY } from "./file_modes.ts";
 import { syncFileSync } from "./file_sync.ts";
+import { tryToRead } from "./open_files.ts";
 import { describeSelf, type Owner, ownerState, parseOwner } from "./owner_record.ts";
 import { shellQuote } from "./shell_quote.ts";
 
@@ -130,7 +131,7 @@ export class Ownership implements Disposable {
    * write-ahead log of the new owner.
    */
   close(connection: { close(): void }): void {
-    if (this.#isCertainlyHeld) connection.close();
+    if (tryToRead(() => this.isHeld) === true) connection.close();
     else abandonedConnections.push(connection);
   }
 
@@ -146,14 +147,6 @@ export class Ownership implements Disposable {
     }
     this.#file?.close();
     this.#file = this.#text = null;
-  }
-
-  get #isCertainlyHeld(): boolean {
-    try {
-      return this.isHeld;
-    } catch {
-      return false;
-    }
   }
 
   #create(): void {

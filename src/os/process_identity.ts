@@ -11,6 +11,7 @@
 
 import type { ProcessIdentity } from "../codec/process_identity.ts";
 import { libc } from "./libc.ts";
+import { tryToRead } from "./open_files.ts";
 import { bootTime, creationTimeMs } from "./windows_processes.ts";
 
 /** The index of `starttime` among the fields after the name: see proc_pid_stat(5). */
@@ -117,12 +118,8 @@ function windowsIdentity(): ProcessIdentity | null {
 
 /** Null if /proc doesn't show the process. */
 function readStat(pid: number): { isZombie: boolean; startTicks: number } | null {
-  let stat: string;
-  try {
-    stat = Deno.readTextFileSync(`/proc/${pid}/stat`);
-  } catch {
-    return null;
-  }
+  const stat = tryToRead(() => Deno.readTextFileSync(`/proc/${pid}/stat`));
+  if (stat === null) return null;
   // The process name before these fields may contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const startTicks = Number(fields[START_TIME_FIELD]);
