@@ -43,17 +43,7 @@ export function resolvePath(path: string): string {
  * @throws {Error} naming the parent folder, which Deno's own error omits.
  */
 export function makeTemporaryFolder(prefix = "mpcomm-"): string {
-  try {
-    return Deno.makeTempDirSync({ prefix });
-  } catch (error) {
-    const parent = Deno.env.get("TMPDIR") ?? "the default location";
-    throw new Error(
-      `Cannot make a temporary folder in ${parent} (TMPDIR): ${describeFileError(error)}`,
-      {
-        cause: error,
-      },
-    );
-  }
+  return makeFolder({ prefix }, `${Deno.env.get("TMPDIR") ?? "the default location"} (TMPDIR)`);
 }
 
 /** The maximum length of a Unix socket's path, without the final NUL. */
@@ -75,16 +65,17 @@ export function makeSocketFolder(nameBytes: number, allowedPath?: RegExp): strin
   const pathBytes = new TextEncoder().encode(parent).length + SOCKET_FOLDER_BYTES + nameBytes;
   const isUsable = pathBytes <= MAX_SOCKET_PATH_BYTES && (allowedPath?.test(parent) ?? true);
   const dir = isUsable ? parent : "/tmp";
+  const note = isUsable ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
+  return makeFolder({ dir, prefix: "mpcomm-" }, `${dir} (${note})`);
+}
+
+/** @param place Describes the parent folder in an error. */
+function makeFolder(options: Deno.MakeTempOptions, place: string): string {
   try {
-    return Deno.makeTempDirSync({ dir, prefix: "mpcomm-" });
-  } catch (error) {
-    const note = isUsable ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
-    throw new Error(
-      `Cannot make a temporary folder in ${dir} (${note}): ${describeFileError(error)}`,
-      {
-        cause: error,
-      },
-    );
+    return Deno.makeTempDirSync(options);
+  } catch (cause) {
+    const reason = describeFileError(cause);
+    throw new Error(`Cannot make a temporary folder in ${place}: ${reason}`, { cause });
   }
 }
 

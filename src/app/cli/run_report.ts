@@ -22,8 +22,8 @@ import {
 import type { LoggedRun } from "../../multicast/history/log_folder.ts";
 import { readRuns } from "../../multicast/host/log_directory.ts";
 import { exportShiviz } from "../../multicast/report/shiviz.ts";
-import { describeFileError, overwriteWithRollback, resolvePath } from "../../os/files.ts";
-import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import { resolvePath } from "../../os/files.ts";
+import { checkOutputFile, writeOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
 
 const SHIVIZ_FILE_TYPE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
@@ -139,11 +139,7 @@ async function writeShiviz(
   { file, text, runs: exportedRuns }: ShivizExport & { readonly file: string },
   terminal: Terminal,
 ): Promise<void> {
-  try {
-    await overwriteWithRollback(file, () => Deno.writeTextFile(file, text));
-  } catch (error) {
-    throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
-  }
+  await writeOutputFile(file, text);
   terminal.event({ event: "shiviz", file, runs: exportedRuns });
   terminal.print(`For ShiViz: ${file}`);
   const truncatedRuns = exportedRuns.filter(({ events, total }) => events < total);
