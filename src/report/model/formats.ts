@@ -51,12 +51,15 @@ export function capitalize(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 
+/** Formats a number with at least this many significant digits, and no exponent. */
+export function formatSignificant(value: number, digits: number): string {
+  if (value === 0) return "0";
+  return value.toFixed(Math.max(0, digits - 1 - Math.floor(Math.log10(Math.abs(value)))));
+}
+
 /** Formats a fraction as a percentage with three significant digits and no exponent. */
 export function formatPercent(fraction: number): string {
-  const percent = 100 * fraction;
-  if (percent === 0) return "0 %";
-  const decimals = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(percent))));
-  const text = percent.toFixed(decimals);
+  const text = formatSignificant(100 * fraction, 3);
   return `${text.includes(".") ? text.replace(/\.?0+$/, "") : text} %`;
 }
 

@@ -3,7 +3,7 @@
  * simulated network of full nodes.
  */
 
-import { formatCount } from "../../../report/model/formats.ts";
+import { formatCount, formatSignificant } from "../../../report/model/formats.ts";
 import { dataTable } from "../../../report/page/chart.ts";
 import { type Child, h, scrollBox, sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
@@ -65,10 +65,10 @@ function measurementCells(
   deviationScale: number,
 ): string[] {
   const formatValue = (value: number) =>
-    measure === "tLast" ? value.toFixed(1) : formatThreeDigits(value);
+    measure === "tLast" ? value.toFixed(1) : formatSignificant(value, 3);
   const errorText = standardError === null || standardError === 0
     ? ""
-    : ` ±\u00a0${formatOneDigit(standardError)}`;
+    : ` ±\u00a0${formatSignificant(standardError, 1)}`;
   const measuredText = `${formatValue(mean)}${errorText}`;
   if (paper === null) return [measuredText];
   return [
@@ -88,20 +88,6 @@ function formatDeviation(
   const text = deviation.toFixed(1);
   const signedText = `${Number(text) > 0 ? "+" : ""}${Number(text) === 0 ? "0.0" : text}`;
   return `${signedText}${measure === "tLast" ? "" : " %"} ${VERDICT_SYMBOLS[verdict]}`;
-}
-
-function formatThreeDigits(value: number): string {
-  return formatSignificant(value, 2);
-}
-
-function formatOneDigit(value: number): string {
-  return formatSignificant(value, 0);
-}
-
-/** Formats a number with `extraDigits` digits after the first significant one, and no exponent. */
-function formatSignificant(value: number, extraDigits: number): string {
-  if (value === 0) return "0";
-  return value.toFixed(Math.max(0, extraDigits - Math.floor(Math.log10(Math.abs(value)))));
 }
 
 export const gossipSection: Section = ({ report }) => {
