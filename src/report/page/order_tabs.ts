@@ -4,16 +4,11 @@ import { h } from "./elements.ts";
 import { nameRuns } from "./labels.ts";
 import type { PageContext, Section } from "./section.ts";
 
-/**
- * Wraps the sections that show the selected run, and adds tabs that stay in view as long as those
- * sections are visible.
- */
-export function withOrderTabs(sections: readonly Section[]): Section {
+/** Adds tabs to a section that shows the selected run. They stay in view as long as it does. */
+export function withOrderTabs(section: Section): Section {
   return (context) => {
-    const elements = sections.map((section) => section(context)).filter((element) =>
-      element !== null
-    );
-    return elements.length === 0 ? null : h("div", {}, createOrderTabs(context), ...elements);
+    const element = section(context);
+    return element && h("div", {}, createOrderTabs(context), element);
   };
 }
 

@@ -29,7 +29,7 @@ import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
  * violation if a run failed, and otherwise the delivery matrices.
  */
 function listSections({ runs, testRun }: ReportData): Section[] {
-  const diagram = withOrderTabs([diagramSection]);
+  const diagram = withOrderTabs(diagramSection);
   const { hasPackets, reason } = testRun as TestRunReport | undefined ?? {};
   const failures = runs.flatMap(findFailures);
   if (hasPackets || failures.some(({ property }) => property === reason)) {

@@ -207,20 +207,9 @@ function paintDensity(
     const laneOffset = rowByProcess.get(process)! * columnCount;
     context.fillStyle = palette.processes[process % 8]!;
     context.beginPath();
-    drawSilhouette(
-      context,
-      y,
-      -1,
-      counts[1]!.subarray(laneOffset, laneOffset + columnCount),
-      heightOf,
-    );
-    drawSilhouette(
-      context,
-      y,
-      1,
-      counts[0]!.subarray(laneOffset, laneOffset + columnCount),
-      heightOf,
-    );
+    const [below, above] = counts.map((all) => all.subarray(laneOffset, laneOffset + columnCount));
+    drawSilhouette(context, y, -1, above!, heightOf);
+    drawSilhouette(context, y, 1, below!, heightOf);
     context.fill();
   }
   context.globalAlpha = 1;

@@ -15,12 +15,7 @@ import { h } from "../elements.ts";
 import { getEventIndex } from "../page_data.ts";
 import type { LoadedRun } from "../section.ts";
 import type { Cell } from "./matrix_geometry.ts";
-import {
-  describeCell,
-  describeMatrix,
-  describeMissingRounds,
-  describeVisibleRounds,
-} from "./matrix_legend.ts";
+import { describeCell, describeMatrix, describeMissingRounds } from "./matrix_legend.ts";
 import { type MatrixListener, MatrixView } from "./matrix_view.ts";
 
 export function hasMatrix({ rounds, report: { matrix } }: LoadedRun): boolean {
@@ -30,10 +25,10 @@ export function hasMatrix({ rounds, report: { matrix } }: LoadedRun): boolean {
 export class MatrixPanel {
   readonly element: HTMLElement;
   readonly view: MatrixView;
+  readonly matrix: DeliveryMatrix;
   readonly runIndex: number;
   readonly runName: string;
   readonly #processNames: readonly string[];
-  readonly #matrix: DeliveryMatrix;
   readonly #hasDisorder: boolean;
   readonly #eventIndex: EventIndex | null;
   readonly #verdicts: readonly ReportedVerdict[];
@@ -48,13 +43,13 @@ export class MatrixPanel {
     this.runIndex = runIndex;
     this.runName = name;
     this.#processNames = processLabels(processes);
-    this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
-    this.#hasDisorder = (run.report.summary.roundsOutOfOrder ?? this.#matrix.countOutOfOrder()) > 0;
+    this.matrix = new DeliveryMatrix(rounds, matrix, processes, views);
+    this.#hasDisorder = (run.report.summary.roundsOutOfOrder ?? this.matrix.countOutOfOrder()) > 0;
     this.#eventIndex = getEventIndex(run);
     this.#verdicts = verdicts;
-    const summary = describeMatrix(this.#matrix, run.report.summary);
-    const omittedNote = describeMissingRounds(this.#matrix);
-    this.view = new MatrixView(this.#matrix, this.#processNames, `${name}: ${summary}`, listener);
+    const summary = describeMatrix(this.matrix, run.report.summary);
+    const omittedNote = describeMissingRounds(this.matrix);
+    this.view = new MatrixView(this.matrix, this.#processNames, `${name}: ${summary}`, listener);
     this.element = h(
       "div",
       { class: "matrix" },
@@ -66,19 +61,11 @@ export class MatrixPanel {
 
   /** Whether the rows differ; null if there is only one row. */
   get isDisordered(): boolean | null {
-    return this.#matrix.processes < 2 ? null : this.#hasDisorder;
-  }
-
-  get hasGaps(): boolean {
-    return this.#matrix.hasGaps;
+    return this.matrix.processes < 2 ? null : this.#hasDisorder;
   }
 
   get hasTexts(): boolean {
-    return this.#matrix.texts !== undefined;
-  }
-
-  describeVisibleRounds(): string {
-    return describeVisibleRounds(this.#matrix, this.view.geometry.visibleColumns);
+    return this.matrix.texts !== undefined;
   }
 
   /** Returns the cells of the first violation of a required property. */
@@ -95,23 +82,23 @@ export class MatrixPanel {
   #firstWitnessCells(): Cell[] {
     const [failure] = findFailures({ verdicts: this.#verdicts });
     return (failure?.violatingDeliveries ?? [])
-      .map(({ process, position }) => ({ process, column: position - this.#matrix.first }))
-      .filter(({ column }) => column >= 0 && column < this.#matrix.columns);
+      .map(({ process, position }) => ({ process, column: position - this.matrix.first }))
+      .filter(({ column }) => column >= 0 && column < this.matrix.columns);
   }
 
   /** Scrolls to the first violation, or else to the first round that is out of order. */
   scrollToDisorder(): void {
-    const column = this.firstViolationCells()[0]?.column ?? this.#matrix.findOutOfOrder();
+    const column = this.firstViolationCells()[0]?.column ?? this.matrix.findOutOfOrder();
     if (column >= 0) this.view.scrollToColumn(column);
   }
 
   describe(cell: Cell): string {
-    return `${this.runName}, ${describeCell(this.#matrix, this.#processNames, cell)}`;
+    return `${this.runName}, ${describeCell(this.matrix, this.#processNames, cell)}`;
   }
 
   /** Returns the delivery event of a cell, or {@linkcode NONE} if the report omits it. */
   eventAt({ process, column }: Cell): number {
-    return this.#eventIndex?.deliveryAt(process, this.#matrix.first + column) ?? NONE;
+    return this.#eventIndex?.deliveryAt(process, this.matrix.first + column) ?? NONE;
   }
 
   /** Returns the cells of all violations that include an event. */
@@ -134,8 +121,8 @@ export class MatrixPanel {
     const round = index.positionOf[event]!;
     const message = index.messageOf[event]!;
     const column = round >= 0
-      ? round - this.#matrix.first
-      : this.#matrix.find(process, { sender: index.senderOf(message), seq: index.seqOf(message) });
-    return column >= 0 && column < this.#matrix.columns ? { process, column } : null;
+      ? round - this.matrix.first
+      : this.matrix.find(process, { sender: index.senderOf(message), seq: index.seqOf(message) });
+    return column >= 0 && column < this.matrix.columns ? { process, column } : null;
   }
 }

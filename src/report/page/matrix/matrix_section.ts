@@ -10,7 +10,7 @@ import { nameRuns } from "../labels.ts";
 import type { PageContext, SelectionState } from "../section.ts";
 import { onThemeChange } from "../theme.ts";
 import type { Cell } from "./matrix_geometry.ts";
-import { MatrixLegend } from "./matrix_legend.ts";
+import { describeVisibleRounds, MatrixLegend } from "./matrix_legend.ts";
 import { hasMatrix, MatrixPanel } from "./matrix_panel.ts";
 
 /** The zoom factor of the buttons. */
@@ -160,7 +160,7 @@ class MatrixSection {
     this.#legend.show(
       reports.map(({ processes }) => processes),
       {
-        hasGaps: this.#panels.some(({ hasGaps }) => hasGaps),
+        hasGaps: this.#panels.some(({ matrix }) => matrix.hasGaps),
         hasRestored: installations.some(({ restored }) => restored > 0),
         hasTexts: this.#hasTexts,
       },
@@ -245,8 +245,7 @@ class MatrixSection {
 
   /** The panel with the most rounds, whose position the controls show. */
   get #longestPanel(): MatrixPanel | undefined {
-    const columnsOf = ({ view }: MatrixPanel) => view.geometry.dimensions.columns;
-    return this.#panels.toSorted((a, b) => columnsOf(b) - columnsOf(a))[0];
+    return this.#panels.toSorted((a, b) => b.matrix.columns - a.matrix.columns)[0];
   }
 
   #zoomBy(factor: number): void {
@@ -264,9 +263,9 @@ class MatrixSection {
   #updateControls(): void {
     const panel = this.#longestPanel;
     if (panel === undefined) return;
-    const { columnWidth, showsAll, fullWidth, dimensions: { scrollLeft, width } } =
-      panel.view.geometry;
-    this.#visibleRounds.textContent = panel.describeVisibleRounds();
+    const { columnWidth, showsAll, fullWidth, visibleColumns, dimensions } = panel.view.geometry;
+    const { scrollLeft, width } = dimensions;
+    this.#visibleRounds.textContent = describeVisibleRounds(panel.matrix, visibleColumns);
     this.#earlierButton.disabled = scrollLeft <= 0;
     this.#laterButton.disabled = scrollLeft + width >= fullWidth - 1;
     this.#narrowButton.disabled = showsAll;
