@@ -29,8 +29,6 @@ export const udpOptions = object("Datagrams", {
 /** The values of {@linkcode udpOptions}. */
 export type UdpOptions = SocketOptions;
 
-const FLAGS: Readonly<Record<keyof SocketOptions, string>> = { udp: "--udp" };
-
 /**
  * Returns the socket options of a command line, completed from the environment.
  *
@@ -40,12 +38,6 @@ export function resolveSocketOptions({ udp }: UdpOptions): Required<SocketOption
   return { udp: udp ?? readPreferenceVariable() };
 }
 
-/** Returns the flags of the socket options that a command line has. */
-export function listGivenSocketFlags(options: UdpOptions): string[] {
-  const keys = Object.keys(FLAGS) as (keyof SocketOptions)[];
-  return keys.filter((key) => options[key] !== undefined).map((key) => FLAGS[key]);
-}
-
 /** Returns the variables that pass the options to a child process. */
 export function socketEnvironment({ udp = "auto" }: SocketOptions): Record<string, string> {
   return { [UDP_VARIABLE]: udp };
@@ -53,7 +45,7 @@ export function socketEnvironment({ udp = "auto" }: SocketOptions): Record<strin
 
 /** Returns the arguments that pass the options to a process on another host, without defaults. */
 export function socketArguments({ udp = "auto" }: SocketOptions): string[] {
-  return udp === "auto" ? [] : [FLAGS.udp, udp];
+  return udp === "auto" ? [] : ["--udp", udp];
 }
 
 function readPreferenceVariable(): UdpPreference {

@@ -4,7 +4,7 @@ import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { listGivenSocketFlags, resolveSocketOptions } from "../../../cli/udp_option.ts";
+import { resolveSocketOptions } from "../../../cli/udp_option.ts";
 import { checkSenders } from "../../../compare/cli/experiment_options.ts";
 import { checkSequencerOrder, resolveSequencer } from "../../../multicast/cli/sequencer_option.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
@@ -25,10 +25,8 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   checkSequencerOrder(options.sequencer, options.order);
   resolveSequencer(options.sequencer, inventory.peers);
   resolveSocketOptions(options);
-  if (verb === "run") {
-    for (const flag of listGivenSocketFlags(options)) {
-      terminal.warn(`${flag} has no effect on "run": the peers keep the mode that "up" gave them`);
-    }
+  if (verb === "run" && options.udp !== undefined) {
+    terminal.warn('--udp has no effect on "run": the peers keep the mode that "up" gave them');
   }
   if (["all", "run", "fetch", "stop"].includes(verb)) {
     await makeOutputFolder(results, "--out", terminal);
