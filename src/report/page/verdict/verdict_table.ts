@@ -132,16 +132,27 @@ function costRows(runs: readonly RunSummary[]): HTMLElement[] {
   ): HTMLElement[] => runs.some(isKnown) ? [tableRow(name, runs.map(cell))] : [];
   const hasLastDelivery = runs.some(({ latencyOf }) => latencyOf === "last-delivery");
   const latencyName = hasLastDelivery ? "latency" : "own delivery";
-  const durationRow = (name: string, getMs: (run: RunSummary) => number | null | undefined) =>
-    rowIfKnown(name, (run) => typeof getMs(run) === "number", (run) => formatMs(getMs(run)));
+  const hasLatency = ({ latencyMs }: RunSummary) => latencyMs !== null;
   const hasTrafficCounts = ({ datagrams, messages }: RunSummary) =>
     datagrams !== null && messages !== 0;
   return [
-    ...durationRow(`${latencyName} p50`, ({ latencyMs }) => latencyMs?.p50),
-    ...durationRow(`${latencyName} p99`, ({ latencyMs }) => latencyMs?.p99),
-    ...hasLastDelivery ? durationRow("own delivery p50", (run) => run.ownLatencyMs?.p50) : [],
-    ...durationRow("longest stall", ({ views }) => views?.longestStandstillMs),
-    ...durationRow("longest wait for a view", ({ views }) => views?.longestWaitMs),
+    ...rowIfKnown(`${latencyName} p50`, hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p50)),
+    ...rowIfKnown(`${latencyName} p99`, hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p99)),
+    ...rowIfKnown(
+      "own delivery p50",
+      ({ ownLatencyMs }) => hasLastDelivery && ownLatencyMs !== null,
+      ({ ownLatencyMs }) => formatMs(ownLatencyMs?.p50),
+    ),
+    ...rowIfKnown(
+      "longest stall",
+      ({ views }) => (views?.longestStandstillMs ?? null) !== null,
+      ({ views }) => formatMs(views?.longestStandstillMs),
+    ),
+    ...rowIfKnown(
+      "longest wait for a view",
+      ({ views }) => (views?.longestWaitMs ?? null) !== null,
+      ({ views }) => formatMs(views?.longestWaitMs),
+    ),
     ...rowIfKnown(
       "datagrams per message",
       hasTrafficCounts,
