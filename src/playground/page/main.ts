@@ -1,6 +1,6 @@
 /** The entry point of the page: builds the panels, and keeps the scenario and the URL in step. */
 
-import "../model/polyfills.ts";
+import "../../base/polyfills.ts";
 import { startMs } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import { h } from "../../report/page/elements.ts";

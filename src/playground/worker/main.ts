@@ -1,6 +1,6 @@
 /** The entry point of the worker: answers each of the page's requests with the state of the run. */
 
-import "../model/polyfills.ts";
+import "../../base/polyfills.ts";
 import type { WorkerReply, WorkerRequest } from "../model/run_state.ts";
 import { parseScenario, type SceneName } from "../model/scenario.ts";
 import { GossipRun } from "./gossip_run.ts";

@@ -14,6 +14,6 @@ ioTest("a browser without the newest methods of maps simulates the same run", as
     }
   }
   assert.throws(simulate, TypeError);
-  await import("../../../src/playground/model/polyfills.ts");
+  await import("../../../src/base/polyfills.ts");
   assert.equal(simulate(), traceHash);
 });

@@ -113,6 +113,10 @@ export class TestBrowser implements AsyncDisposable {
     if (this.#page?.isClosed() === false) return this.#page;
     const page = await this.#browser.newPage();
     page.setDefaultTimeout(BOUND_MS);
+    // Pages must also work in browsers from before 2026.
+    await page.addInitScript(
+      "delete Map.prototype.getOrInsert; delete Map.prototype.getOrInsertComputed",
+    );
     page.on("console", (message) => {
       if (["error", "warning"].includes(message.type())) this.#errors.push(message.text());
     });

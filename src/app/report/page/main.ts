@@ -1,5 +1,6 @@
 /** The entry point of the page: reads the embedded data and builds the sections. */
 
+import "../../../base/polyfills.ts";
 import type { LiveMessage } from "../../../report/live_message.ts";
 import { LiveView } from "../../../report/page/live/live_view.ts";
 import { isLive, pageRoot, readReportJson } from "../../../report/page/page_data.ts";
