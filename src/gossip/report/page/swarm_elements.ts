@@ -63,6 +63,7 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
     timeline.element,
     createOmittedNote(Math.max(0, nodes.length - MAX_LANES), "nodes"),
     createOmittedNote(rumorsOmitted, "rumors"),
+    createOmittedNote(swarm.faultsOmitted, "faults"),
     ...rumors.length === 0 ? [] : [h("p", {}, details), reachChart.element, durationsChart.element],
     createRunVerdict(swarm.run, createViolationLinks(violations, selector, timeline)),
   ];

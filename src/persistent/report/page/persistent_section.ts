@@ -72,6 +72,7 @@ export const persistentSection: Section = ({ report }) => {
     ...createRunHeadline(persistent.run, summary, violation),
     lanes.element,
     createOmittedNote(persistent.messagesOmitted, "messages"),
+    createOmittedNote(persistent.faultsOmitted, "faults"),
     details,
     createRunVerdict(persistent.run, createViolationLinks(violations, messageDropdown, lanes)),
     h("p", { class: "prose" }, summarizeDeliveries(persistent)),

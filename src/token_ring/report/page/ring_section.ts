@@ -20,6 +20,7 @@ import {
 } from "../../../report/page/simulated/legend.ts";
 import {
   createExcerptNotes,
+  createOmittedNote,
   createRunHeadline,
   createRunVerdict,
 } from "../../../report/page/simulated/run_verdict.ts";
@@ -51,6 +52,7 @@ export const ringSection: Section = ({ report }) => {
       [ring.visits, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
+    createOmittedNote(ring.faultsOmitted, "faults"),
     createRunVerdict(ring.run, createViolationLinks(violations, null, timeline)),
     ...linkedCharts.map(({ element }) => element),
   );
