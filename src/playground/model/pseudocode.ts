@@ -38,8 +38,8 @@ const ORDER_CODE: Readonly<Record<Order, Pseudocode>> = {
       ["deliver", "deliver m when n = next[p]"],
       ["deliver", "  then next[p] := next[p] + 1"],
     ],
-    difference: "The textbook assumes reliable links. In mpcomm, a receiver asks for a missing " +
-      "message, and the sender resends it.",
+    difference: "The textbook assumes reliable links. In mpcomm, a receiver asks the sender to " +
+      "resend a missing message, or rebuilds it from a parity datagram.",
   },
   causal: {
     title: "Causal order",

@@ -18,7 +18,7 @@ import type { SimulatedNode } from "../../multicast/simulator/simulated_node.ts"
 import { SIMULATED_RUN } from "../../multicast/simulator/simulated_process.ts";
 import { hasViewMessageType, isViewDatagram } from "../../multicast/wire/view_messages.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
-import type { SentDatagram } from "../../simulation/simulator/simulated_network.ts";
+import type { CopyOutcome, SentDatagram } from "../../simulation/simulator/simulated_network.ts";
 import { SCENES } from "../model/scenario.ts";
 import type { RuleTransmission } from "./control_steps.ts";
 import { FailureRecorder, STATE_TRANSFER, VoteRecorder } from "./order_failures.ts";
@@ -72,6 +72,8 @@ export class TransmissionRecorder implements GroupObserver {
   readonly #firstSendTimes = new Map<string, Millis>();
   /** By receiver and message. */
   readonly #arrivalTimes = new Map<string, Millis[]>();
+  /** The datagrams in flight, by number, each with the index of its transmission. */
+  readonly #inFlight = new Map<number, readonly [datagram: SentDatagram, index: number]>();
   /** The current view of each process that has one. */
   readonly #views = new Map<ProcessId, ObservedView>();
   /** By the sequencer's view. */
@@ -138,8 +140,31 @@ export class TransmissionRecorder implements GroupObserver {
     const members = this.#views.get(from)?.members ?? [];
     this.failures.record(datagram, sender, members.map(({ process }) => process), now);
     if (arrivesAt === null) return;
+    this.#inFlight.set(datagram.number, [datagram, this.transmissions.length - 1]);
+    this.#recordArrivals(messages, to, arrivesAt);
+  }
+
+  /** Most parity datagrams are routine. One that rebuilds a message is labelled when it does. */
+  onOutcome(number: number, _isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void {
+    const [datagram, index] = this.#inFlight.get(number) ?? [];
+    this.#inFlight.delete(number);
+    if (datagram === undefined || outcome !== "arrived") return;
+    const messages = this.decoder.recover(datagram)
+      .map(({ sender, seq }) => this.#labels.name(sender, seq))
+      .filter((message) => !this.listArrivals(message, datagram.to).some((at) => at <= now));
+    if (messages.length === 0) return;
+    this.#recordArrivals(messages, datagram.to, datagram.arrivesAt!);
+    this.transmissions[index!] = {
+      ...this.transmissions[index!]!,
+      description: `parity datagram, which rebuilds ${messages.join(", ")}`,
+      chip: { text: `parity for ${messages[0]}`, process: datagram.from },
+      isRepair: true,
+    };
+  }
+
+  #recordArrivals(messages: readonly string[], receiver: ProcessId, at: Millis): void {
     for (const message of messages) {
-      this.#arrivalTimes.getOrInsert(`${to} ${message}`, []).push(arrivesAt);
+      this.#arrivalTimes.getOrInsert(`${receiver} ${message}`, []).push(at);
     }
   }
 
@@ -156,7 +181,7 @@ export class TransmissionRecorder implements GroupObserver {
   #labelFrame(from: ProcessId, bytes: Uint8Array, now: Millis): Label {
     const frame = this.decoder.peekFrame(from, bytes);
     if (frame === null) return unlabelled(STATE_TRANSFER, "background");
-    if (frame.kind === FrameKind.parity) return unlabelled("parity datagram", "message");
+    if (frame.kind === FrameKind.parity) return unlabelled("parity datagram", "background");
     if (frame.kind === FrameKind.lossReport) return unlabelled("loss report", "background");
     // Most frames only acknowledge, and needn't be decoded a second time.
     const isBareAck = frame.kind === FrameKind.data && frame.kinds.length === 0;

@@ -121,6 +121,24 @@ Deno.test("a retransmission is labelled as one", () => {
   assert.deepEqual(labels.slice(0, 2), ["0:1 t=1", "0:1 resent"]);
 });
 
+Deno.test("under loss, a labelled copy or parity arrives before each delivery", () => {
+  const scenario = parseScenario("order?order=fifo&loss=20%25");
+  const { steps, transmissions } = new Replay(scenario, OrderRun).timeline();
+  assert.ok(transmissions.some(({ chip }) => chip?.text.startsWith("parity for ")));
+  const deliveries = steps.flatMap(({ text, at }) => {
+    const [, to, message, from] = /^p(\d) delivered ((\d):\d+)$/.exec(text) ?? [];
+    return to === from ? [] : [{ to: Number(to), message, at }];
+  });
+  assert.ok(deliveries.length > 20);
+  for (const { to, message, at } of deliveries) {
+    const hasArrived = transmissions.some((copy) =>
+      copy.to === to && copy.description.split(/,? /).includes(message) &&
+      (copy.arrivesAtMs ?? Infinity) <= at
+    );
+    assert.ok(hasArrived, `p${to} delivered ${message} at ${at}`);
+  }
+});
+
 Deno.test("a message that overtakes another is held, causes a request, and is released", () => {
   const { steps, transmissions } = replay("order=fifo&send=0@1s,0@1.01s&drop=0/1@1s").timeline();
   const verbs = steps.flatMap(({ text }) => /^p1 (\w+) 0:2$/.exec(text)?.[1] ?? []);
