@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { parseScenario } from "../../../src/playground/model/scenario.ts";
-import { OrderRun } from "../../../src/playground/worker/order_run.ts";
-import { Replay } from "../../../src/playground/worker/replay.ts";
-import { ioTest } from "../../permissions.ts";
+import { parseScenario } from "../../src/playground/model/scenario.ts";
+import { OrderRun } from "../../src/playground/worker/order_run.ts";
+import { Replay } from "../../src/playground/worker/replay.ts";
+import { ioTest } from "../permissions.ts";
 
 ioTest("a browser without the newest methods of maps simulates the same run", async () => {
   const simulate = () =>
@@ -14,6 +14,6 @@ ioTest("a browser without the newest methods of maps simulates the same run", as
     }
   }
   assert.throws(simulate, TypeError);
-  await import("../../../src/base/polyfills.ts");
+  await import("../../src/base/polyfills.ts");
   assert.equal(simulate(), traceHash);
 });

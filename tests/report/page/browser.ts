@@ -113,10 +113,11 @@ export class TestBrowser implements AsyncDisposable {
     if (this.#page?.isClosed() === false) return this.#page;
     const page = await this.#browser.newPage();
     page.setDefaultTimeout(BOUND_MS);
-    // Pages must also work in browsers from before 2026.
-    await page.addInitScript(
-      "delete Map.prototype.getOrInsert; delete Map.prototype.getOrInsertComputed",
-    );
+    // Pages must also work in browsers from before 2026. This doesn't reach their workers.
+    await page.addInitScript(`for (const { prototype } of [Map, WeakMap]) {
+      delete prototype.getOrInsert;
+      delete prototype.getOrInsertComputed;
+    }`);
     page.on("console", (message) => {
       if (["error", "warning"].includes(message.type())) this.#errors.push(message.text());
     });

@@ -227,7 +227,7 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
           text: `k = ${k}`,
         })),
       ),
-      createOmittedNote(fullTable.rows.length - kValues.length, "curves"),
+      createOmittedNote(fullTable.rows.length - kValues.length, "curve"),
       h(
         "p",
         { class: "legend muted" },

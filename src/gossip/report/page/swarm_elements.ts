@@ -61,9 +61,9 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
   return [
     ...createRunHeadline(swarm.run, summary, violation),
     timeline.element,
-    createOmittedNote(Math.max(0, nodes.length - MAX_LANES), "nodes"),
-    createOmittedNote(rumorsOmitted, "rumors"),
-    createOmittedNote(swarm.faultsOmitted, "faults"),
+    createOmittedNote(Math.max(0, nodes.length - MAX_LANES), "node"),
+    createOmittedNote(rumorsOmitted, "rumor"),
+    createOmittedNote(swarm.faultsOmitted, "fault"),
     ...rumors.length === 0 ? [] : [h("p", {}, details), reachChart.element, durationsChart.element],
     createRunVerdict(swarm.run, createViolationLinks(violations, selector, timeline)),
   ];

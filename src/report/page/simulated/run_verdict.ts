@@ -124,7 +124,7 @@ export function createExcerptNotes(
 
 /** Returns a note on items omitted from the end of a list, or null if there are none. */
 export function createOmittedNote(omittedCount: number, noun: string): HTMLElement | null {
-  return omittedCount === 0
-    ? null
-    : h("p", { class: "legend muted" }, `${formatCount(omittedCount)} more ${noun} are not shown.`);
+  if (omittedCount === 0) return null;
+  const subject = plural(omittedCount, `more ${noun} is`, `more ${noun}s are`);
+  return h("p", { class: "legend muted" }, `${subject} not shown.`);
 }

@@ -52,7 +52,7 @@ export const ringSection: Section = ({ report }) => {
       [ring.visits, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
-    createOmittedNote(ring.faultsOmitted, "faults"),
+    createOmittedNote(ring.faultsOmitted, "fault"),
     createRunVerdict(ring.run, createViolationLinks(violations, null, timeline)),
     ...linkedCharts.map(({ element }) => element),
   );
