@@ -130,7 +130,7 @@ function referenceFlights({ datagrams, endings }: ObserverLog): Flight[] {
 function withoutRecoveries(flights: readonly Flight[], { datagrams, endings }: ObserverLog) {
   const parities = new Set(
     datagrams.filter(({ bytes }) => bytes[0] !== PROBE_FIRST_BYTE)
-      .filter(({ bytes }) => decodeValue(bytes)[1] === FrameKind.parity)
+      .filter(({ bytes }) => (decodeValue(bytes) as unknown[])[1] === FrameKind.parity)
       .flatMap(({ number, from, to, now }) =>
         (endings.get(number) ?? []).map((ending) => `${from} ${to} ${now} ${ending?.now}`)
       ),

@@ -411,9 +411,9 @@ browserTest("the charts fit a phone in the dark theme", async (browser) => {
 browserTest("each kind of run says how many faults it leaves out", async (browser) => {
   const page = await browser.openReport({
     ...report,
-    ring: { ...report.ring, faultsOmitted: 11 },
-    gossip: { epidemic: null, swarm: { ...report.gossip.swarm, faultsOmitted: 12 } },
-    persistent: { ...report.persistent, faultsOmitted: 13 },
+    ring: { ...report.ring!, faultsOmitted: 11 },
+    gossip: { epidemic: null, swarm: { ...report.gossip!.swarm!, faultsOmitted: 12 } },
+    persistent: { ...report.persistent!, faultsOmitted: 13 },
   });
   for (const count of [11, 12, 13]) {
     await page.getByText(`${count} more faults are not shown.`).waitFor({ state: "attached" });
