@@ -9,7 +9,8 @@ export const RANDOM_GOSSIP: Assignment = {
       "draws one-hop": { fails: ["reaches the other end"] },
       "draws one-way": { fails: ["reaches the other end"] },
       "draws only-tells": { fails: ["reaches the other end"] },
-      "draws tells-everybody": { fails: ["only along links"] },
+      // It floods every peer, so over TCP its words may arrive late if it shares the cores.
+      "draws tells-everybody": { fails: ["only along links"], mayFail: ["reaches the other end"] },
       // At one word a second, endless words would crowd each other out of a blocking peer.
       "draws slowly stops-by-chance integer-division": { fails: ["gossip stops"] },
       "draws rounds forever": { fails: ["gossip stops"] },
