@@ -58,6 +58,7 @@ import "./cli/options_test.ts";
 import "./cli/own_secret_test.ts";
 import "./cli/quote_test.ts";
 import "./cli/random_lines_test.ts";
+import "./cli/remote_lab_test.ts";
 import "./cli/secret_command_test.ts";
 import "./cli/secret_mismatch_test.ts";
 import "./cli/signals_test.ts";

@@ -36,11 +36,16 @@ export function hasRemoteLab(): boolean {
   return readLabTerminal() !== null;
 }
 
-/** Returns standard streams that pose as the remote lab's, or null if there is no such lab. */
+let labStreams: Streams | undefined;
+
+/**
+ * Returns standard streams that pose as the remote lab's, or null if there is no such lab. It is
+ * always the same object, because each has its own output queue, and only one is drained on exit.
+ */
 export function remoteLabStreams(): Streams | null {
   const labTerminal = readLabTerminal();
   if (labTerminal === null) return null;
-  return {
+  return labStreams ??= {
     ...STANDARD_STREAMS,
     stdout: { ...STANDARD_STREAMS.stdout, isTerminal: () => labTerminal.stdout },
     stderr: { ...STANDARD_STREAMS.stderr, isTerminal: () => labTerminal.stderr },
