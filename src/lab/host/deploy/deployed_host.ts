@@ -266,7 +266,7 @@ launch compare ${shellQuote(script)}`;
    * Streams the latest run's output, and returns its exit code.
    *
    * @param offsets The numbers of bytes to skip. They are advanced as the output arrives.
-   * @throws {Error} if the connection breaks.
+   * @throws {Error} if the connection breaks, or the output can't be read.
    */
   async follow(
     onOutput: (to: OutputName, bytes: Uint8Array) => Promise<void>,
@@ -282,10 +282,15 @@ ${FOLLOW_SCRIPT}`);
       }
     }));
     const { code, signal } = await child.status;
-    if (signal === null && await this.#ssh.explainTransportError(code, "") === null) return code;
-    throw new Error(
-      "the connection broke, but the run continues: run the same command again to follow it",
-    );
+    if (signal !== null || await this.#ssh.explainTransportError(code, "") !== null) {
+      throw new Error(
+        "the connection broke, but the run continues: run the same command again to follow it",
+      );
+    }
+    // The code of a failure may be the script's own, as on a host that can start no more processes.
+    const run = code === 0 ? null : (await this.inspect())?.run;
+    if (run && run.exitCode !== code) throw new Error("can't read the run's output to its end");
+    return code;
   }
 
   /**

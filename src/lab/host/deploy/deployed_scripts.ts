@@ -45,6 +45,9 @@ umask 077
 die() { echo "$1" >&2; exit 1; }
 # Writes the line $2 to the file $1. Unlike some shells, cat reports a full disk.
 put() { printf '%s\\n' "$2" | cat >"$1" || exit 1; }
+# Succeeds while the ssh server's process for this connection is alive. Signals can't reach it if it
+# runs as root, and ps can't see it if /proc hides other users' processes.
+is_connected() { kill -0 "$PPID" 2>/dev/null || ps -p "$PPID" >/dev/null; }
 # Succeeds if the process of role $1 is running, and sets $pid. The stored PID may have been reused.
 is_running() {
   { read -r pid <"run/$1.pid"; } 2>/dev/null || return 1
@@ -171,5 +174,5 @@ while :; do
   [ "$still_running" != 0 ] || exit "$(cat out/code)"
   kill -0 $pid 2>/dev/null || [ -f out/code ] || mark_run_aborted || [ -f out/code ] || exit 1
   sleep 1
-  kill -0 "$PPID" 2>/dev/null || exit 1 # The connection is gone.
+  is_connected || exit 1
 done`;

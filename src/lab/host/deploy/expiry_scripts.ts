@@ -4,7 +4,8 @@
  *
  * A watchdog, which is detached from any connection, stops the processes and removes the folder. It
  * does so on the lab's command, after too long without a heartbeat, or if the folder is removed. It
- * reads commands from the pipe `run/commands`, and holds the pipe `run/over` open until it exits.
+ * reads commands from the pipe `run/commands`, and holds the pipe `run/over` open until it exits. It
+ * holds `run/input` too, because a pipe that nobody has open discards what was written to it.
  */
 
 import { RUN_METADATA_FILE } from "../../../multicast/host/log_directory.ts";
@@ -32,9 +33,8 @@ const CLEAN_UP_FUNCTION = `clean_up() {
 const WATCHDOG_SCRIPT = `${PROCESS_FUNCTIONS}
 ${CLEAN_UP_FUNCTION}
 quiet=0
-echo "$$" >run/watchdog.pid
-exec 3<>run/commands 9<>run/over
-{ while sleep "$2" && echo tick; do :; done >run/commands; } 3>&- 9>&- &
+exec 8<>run/input 9<>run/over 3<>run/commands 4>run/commands
+{ exec 3>&- 8>&- 9>&-; while sleep "$2" && echo tick >&4; do :; done; } &
 while [ "$quiet" -lt "$1" ] && read -r word <&3 && [ -p run/commands ]; do
   case $word in
   tick) quiet=$((quiet + 1)) ;;
@@ -63,14 +63,15 @@ trap - EXIT`;
  */
 export const HEARTBEAT_SCRIPT = `${CLEAN_UP_FUNCTION}
 [ -p run/commands ] || exit 1
-# The watchdog may have been killed, or the host rebooted.
-kill -0 "$(cat run/watchdog.pid)" 2>/dev/null || { clean_up; exit 1; }
-{ cat run/over; kill 0; } >/dev/null 2>&1 &
-exec 3>run/commands
-echo alive >&3
+# Opening one end of a pipe blocks until the other is open, so both are opened for a moment.
+exec 5<>run/commands 6<>run/over 3>run/commands 4<run/over
+exec 5>&- 6>&-
+# Nobody reads this if the watchdog was killed, or the host rebooted.
+(echo alive >&3) 2>/dev/null || { clean_up; exit 1; }
+{ cat <&4; kill 0; } >/dev/null 2>&1 &
 echo ${ATTACHED_LINE}
 while read -r word; do echo "$word" >&3; done
 sleep ${SSHD_EXIT_WAIT_S}
-kill -0 "$PPID" 2>/dev/null || kill 0
+is_connected || kill 0
 echo end >&3
 wait`;

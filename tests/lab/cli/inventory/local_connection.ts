@@ -6,16 +6,19 @@ export class LocalConnection {
   closesStdinOnKill = false;
   readonly #lost = Promise.withResolvers<string>();
   readonly #env: Record<string, string>;
+  readonly #uid: number | undefined;
   readonly #children: Deno.ChildProcess[] = [];
 
-  constructor(env: Record<string, string>) {
+  constructor(env: Record<string, string>, uid?: number) {
     this.#env = env;
+    this.#uid = uid;
   }
 
   spawn(script: string): Deno.ChildProcess {
     const child = new Deno.Command("/bin/sh", {
       args: ["-c", this.closeReason === null ? script : "exit 255"],
       env: this.#env,
+      ...(this.#uid === undefined ? {} : { uid: this.#uid, cwd: "/" }),
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

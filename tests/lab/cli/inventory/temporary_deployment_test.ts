@@ -1,7 +1,7 @@
 /** A lab's deployment on this machine, with a shell script in the place of mpcomm. */
 
 import assert from "node:assert/strict";
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { Terminal } from "../../../../src/cli/terminal/terminal.ts";
 import { InventoryGroup } from "../../../../src/lab/cli/inventory/inventory_group.ts";
 import { parseInventory } from "../../../../src/lab/cli/inventory/inventory_file.ts";
@@ -25,24 +25,33 @@ interface Setting {
   tools?: string;
   isReachable?: boolean;
   hostCount?: number;
+  /** The user who logs in, if not this one. */
+  uid?: number;
 }
 
-async function setUp({ program = "", tools, isReachable = true, hostCount = 1 }: Setting) {
+async function setUp({ program = "", tools, isReachable = true, hostCount = 1, uid }: Setting) {
   const resources = new AsyncDisposableStack();
   const [bin, tmp] = [resources.use(new TemporaryFolder()), resources.use(new TemporaryFolder())];
   writeExecutable(`${bin}/mpcomm`, `#!/bin/sh\n${program}\n`);
+  if (uid !== undefined) {
+    for (const path of [`${bin}`, `${bin}/mpcomm`, `${tmp}`]) Deno.chownSync(path, uid, null);
+  }
   const link = `for tool in ${tools}; do ln -s "$(command -v $tool)" "${bin}"; done`;
   if (tools !== undefined) assert.ok(canRun("sh", "-c", link));
-  const env = { TMPDIR: `${tmp}`, ...(tools === undefined ? {} : { PATH: `${bin}` }) };
+  const env = {
+    HOME: `${tmp}`,
+    TMPDIR: `${tmp}`,
+    ...(tools === undefined ? {} : { PATH: `${bin}` }),
+  };
   const inventory = await parseInventory("a eu manager,compare,peer\nb us peer", "hosts.txt");
   const hosts = inventory.hosts.slice(0, hostCount);
-  const connections = hosts.map(() => new LocalConnection(env));
+  const connections = hosts.map(() => new LocalConnection(env, uid));
   const stop = new AbortController();
   const labHosts = {
     stop: stop.signal,
     connect: () =>
       isReachable
-        ? Promise.resolve(new LocalConnection(env))
+        ? Promise.resolve(new LocalConnection(env, uid))
         : Promise.reject(new Error("nobody answers")),
     getReadyHost: (host) => ({
       ssh: connections[hosts.indexOf(host)],
@@ -64,8 +73,32 @@ async function setUp({ program = "", tools, isReachable = true, hostCount = 1 }:
     create: () => deployment.create(hosts),
     onHost: (work) => inTime(deployment.forEachHost([hosts[0]], work), () => "end of the work"),
     files: () => readdirSync(`${tmp}`),
+    bin,
     tmp,
   });
+}
+
+/** The processes whose working folder is in `folder`. */
+function processesIn(folder: string) {
+  const { stdout } = new Deno.Command("ps", { args: ["-Awwo", "pid=,pgid=,args="] }).outputSync();
+  return new TextDecoder().decode(stdout).matchAll(/^ *(\d+) +(\d+) (.*)$/gm)
+    .filter(([, pid]) => {
+      try {
+        return Deno.readLinkSync(`/proc/${pid}/cwd`).startsWith(folder);
+      } catch {
+        return false; // It has ended, or belongs to another user.
+      }
+    })
+    .map(([, , group, args]) => ({ group: Number(group), args })).toArray();
+}
+
+async function killWatchdog(folder: string): Promise<void> {
+  const { group } = processesIn(folder).find(({ args }) => args.startsWith("sh run/watchdog"));
+  Deno.kill(-group, "SIGKILL");
+  await poll(
+    () => "end of the watchdog",
+    () => !processesIn(folder).some((p) => p.group === group),
+  );
 }
 
 test("a run's output arrives in full over two connections, and nothing is left", async () => {
@@ -89,6 +122,52 @@ test("a run's output arrives in full over two connections, and nothing is left",
   assert.deepEqual(heard, { stdout: "a b one\ntwo, it's over\n", stderr: "no\n" });
   await lab.deployment[Symbol.asyncDispose]();
   assert.deepEqual(lab.files(), []);
+});
+
+/** Prints its input line by line, and exits with 3 at an empty one. */
+const ECHO = 'while read -r line && [ -n "$line" ]; do echo "$line"; done; exit 3';
+
+test("input that arrives before the server has opened it is kept", async () => {
+  await using lab = await setUp({ program: ECHO });
+  await lab.create();
+  await lab.onHost(async (host) => {
+    await host.sendInput("early\n");
+    await host.startRun("lab", ["compare"], { secret: null });
+    await host.sendInput("\n");
+    let heard = "";
+    await host.follow((_to, bytes) => void (heard += new TextDecoder().decode(bytes)));
+    assert.equal(heard, "early\n");
+  });
+});
+
+testWith("root and ps", has("Linux with ps") && has("root"))(
+  "a run is followed to its end if the ssh server belongs to another user",
+  async () => {
+    await using lab = await setUp({ program: ECHO, uid: 65534 });
+    await lab.create();
+    await lab.onHost(async (host) => {
+      await host.startRun("lab", ["compare"], { secret: null });
+      await host.sendInput("1\n");
+      // Each line is shown in a later round of the polling than the one before.
+      const answers = ["2\n", "\n"];
+      const code = await host.follow(async (_to, bytes) => {
+        if (bytes.length > 0) await host.sendInput(answers.shift());
+      });
+      assert.equal(code, 3);
+    });
+  },
+);
+
+test("a failure to follow a run isn't taken for the run's exit code", async () => {
+  await using lab = await setUp({ program: ECHO, tools: `${TOOLS} setsid` });
+  await lab.create();
+  await lab.onHost((host) => host.startRun("lab", ["compare"], { secret: null }));
+  Deno.removeSync(`${lab.bin}/wc`);
+  writeExecutable(`${lab.bin}/wc`, "#!/bin/sh\necho 'not a number'\n");
+  await assert.rejects(
+    lab.onHost((host) => host.follow(() => {})),
+    /a: can't read the run's output/,
+  );
 });
 
 test("a peer is restarted after each planned crash, and no more often", async () => {
@@ -129,9 +208,7 @@ for (const isRestarted of [true, false]) {
 test("a folder whose watchdog was killed is removed at the end", async () => {
   await using lab = await setUp({});
   await lab.create();
-  const pid = Number(Deno.readTextFileSync(`${lab.tmp}/${lab.files()[0]}/run/watchdog.pid`));
-  Deno.kill(-pid, "SIGKILL");
-  await poll(() => "end of the watchdog", () => !existsSync(`/proc/${pid}`));
+  await killWatchdog(`${lab.tmp}`);
   await lab.deployment[Symbol.asyncDispose]();
   assert.deepEqual(lab.files(), []);
 });
@@ -157,12 +234,23 @@ test("a deployment that is gone after a reconnect is reported", async () => {
 test("a folder that has outlived its watchdog is removed after a reconnect", async () => {
   await using lab = await setUp({});
   await lab.create();
-  const pid = Number(Deno.readTextFileSync(`${lab.tmp}/${lab.files()[0]}/run/watchdog.pid`));
-  Deno.kill(-pid, "SIGKILL");
-  await poll(() => "end of the watchdog", () => !existsSync(`/proc/${pid}`));
+  await killWatchdog(`${lab.tmp}`);
   lab.first.break();
   await assert.rejects(lab.onHost((host) => host.inspect()), /have stopped/);
   assert.deepEqual(lab.files(), []);
+});
+
+test("a session ends with its watchdog, even if it was slow to start watching it", async () => {
+  await using lab = await setUp({ tools: `${TOOLS.replace(" cat", "")} setsid` });
+  const isHeld = `[ /proc/$$/fd/1 -ef /dev/null ] && [ ! -e "${lab.bin}/go" ]`;
+  writeExecutable(
+    `${lab.bin}/cat`,
+    `#!/bin/sh\nwhile ${isHeld}; do sleep 0.1; done\nexec /bin/cat "$@"\n`,
+  );
+  await lab.create();
+  await killWatchdog(`${lab.tmp}`);
+  Deno.writeTextFileSync(`${lab.bin}/go`, "");
+  await poll(() => "end of the session", () => processesIn(`${lab.tmp}`).length === 0);
 });
 
 testWith("ps and bash", has("Linux with ps") && canRun("bash", "--version"))(
