@@ -10,6 +10,7 @@ import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { delivered, OutboundMember } from "../../persistent/host/outbound_member.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
+import { BOUND_MS } from "../../waiter.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 ioTest("outbound members get everything through a follower and across leaders", {
@@ -63,17 +64,17 @@ ioTest("a full group of outbound members leaves room for requests", async () => 
     return link;
   };
   const keepConnection = async () => {
-    const connection = connections.use(await connectTcp("coordinator", group.address, ownSecret()));
+    const options = { ...ownSecret(), timeoutMs: BOUND_MS };
+    const connection = connections.use(await connectTcp("coordinator", group.address, options));
     void connection.send({ type: "msend", request: "r", id: "nobody", payload: new Uint8Array() });
     assert.notEqual(await connection.receive(), undefined);
   };
   const links: TcpConnection[] = [];
-  for (let first = 1; first < MAX_MEMBERS; first += 111) {
-    links.push(
-      ...await Promise.all(Array.from({ length: 111 }, (_, i) => connect(`m${first + i}`))),
-    );
-    // Each member keeps one for msend, and a quarter of them is in the middle of another request.
-    await Promise.all(Array.from({ length: 140 }, keepConnection));
+  // On a busy machine, a larger burst would keep its last members from answering `open` in time.
+  for (let first = 1; first < MAX_MEMBERS; first += 9) {
+    links.push(...await Promise.all(Array.from({ length: 9 }, (_, i) => connect(`m${first + i}`))));
+    // Each member keeps one for msend, and a third of them is in the middle of another request.
+    await Promise.all(Array.from({ length: 12 }, keepConnection));
   }
   await runCommands(group.start("last", "--no-listen"), "join", "msend hello");
   for (const link of links) assert.deepEqual(await delivered(link), ["hello"]);
