@@ -93,7 +93,7 @@ function processesIn(folder: string) {
 }
 
 async function killWatchdog(folder: string): Promise<void> {
-  const { group } = processesIn(folder).find(({ args }) => args.startsWith("sh run/watchdog"));
+  const { group } = processesIn(folder).find(({ args }) => args.startsWith("sh run/watchdog"))!;
   Deno.kill(-group, "SIGKILL");
   await poll(
     () => "end of the watchdog",
