@@ -4,6 +4,7 @@ import { formatSeconds } from "../../base/format_seconds.ts";
 import type {
   MemberEvent,
   MemberHistory,
+  MessageNumber,
   ProcessNumber,
   RemovalAccepted,
   ViewInstalled,
@@ -51,16 +52,21 @@ export function checkMembers(history: MemberHistory): MemberViolation[] {
 /** Checks that no sequence contains a message twice. */
 class IntegrityChecker implements Checker {
   readonly property = "integrity";
+  /** For each process, the position of each message in its sequence. */
+  readonly #positions = new Map<ProcessNumber, Map<MessageNumber, number>>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
+    if (event.event === "restored") {
+      const positions = new Map(event.sequence.map((message, i) => [message, i + 1]));
+      this.#positions.set(event.process, positions);
+    }
     if (event.event !== "delivered") return null;
     const { sequence, label } = group.processes[event.process]!;
-    for (let prefix = sequence.parent; prefix !== null; prefix = prefix.parent) {
-      if (prefix.message !== event.message) continue;
-      return `${label} delivered m${event.message} at positions ${prefix.length} and ` +
-        sequence.length;
-    }
-    return null;
+    const positions = this.#positions.getOrInsertComputed(event.process, () => new Map());
+    const earlier = positions.get(event.message);
+    positions.set(event.message, sequence.length);
+    if (earlier === undefined) return null;
+    return `${label} delivered m${event.message} at positions ${earlier} and ${sequence.length}`;
   }
 }
 

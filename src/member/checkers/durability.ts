@@ -130,9 +130,9 @@ export class DurabilityChecker implements Checker {
     // If a member still has the other branch, this is a split, which `OneSequenceChecker` checks.
     const members = group.runningProcesses.filter((process) => !group.isExcluded(process));
     if (members.some(({ sequence }) => sequence.startsWith(lostBranch))) return null;
-    const agreedAt = Math.max(
+    const agreedAt = commonPrefix.messages.reduce(
+      (latest, message) => Math.max(latest, this.#sentAt.get(message)!),
       0,
-      ...commonPrefix.messages.map((message) => this.#sentAt.get(message)!),
     );
     if (this.#removingProcesses.size > 0 || this.#lossReportedAt >= agreedAt) return null;
     const earlierProcess = group.processes[lostBranch.deliveredBy]!;

@@ -26,12 +26,15 @@ export class Sequence {
   readonly deliveredBy: ProcessNumber;
   /** The sequences with one more message, oldest first. */
   readonly children: Sequence[] = [];
+  /** The start of its branch, which is a path of oldest children. */
+  readonly #branch: Sequence;
 
   constructor(parent: Sequence | null, message: MessageNumber, deliveredBy: ProcessNumber) {
     this.parent = parent;
     this.message = message;
     this.length = parent === null ? 0 : parent.length + 1;
     this.deliveredBy = deliveredBy;
+    this.#branch = parent?.children.length === 0 ? parent.#branch : this;
   }
 
   /**
@@ -48,7 +51,8 @@ export class Sequence {
 
   /** Whether `prefix` is this sequence or a prefix of it. */
   startsWith(prefix: Sequence): boolean {
-    return this.length > prefix.length ? this.parent!.startsWith(prefix) : this === prefix;
+    if (this.#branch === prefix.#branch) return this.length >= prefix.length;
+    return this.#branch.parent?.startsWith(prefix) ?? false;
   }
 
   /** Whether neither sequence is a prefix of the other. */
@@ -58,9 +62,11 @@ export class Sequence {
 
   get messages(): MessageNumber[] {
     if (this.parent === null) return [];
-    const messages = this.parent.messages;
-    messages.push(this.message);
-    return messages;
+    const messages = [this.message];
+    for (let prefix = this.parent; prefix.parent !== null; prefix = prefix.parent) {
+      messages.push(prefix.message);
+    }
+    return messages.reverse();
   }
 }
 

@@ -196,6 +196,21 @@ Deno.test("a message is delivered once", () => {
   assert.deepEqual(history.violated, ["integrity"]);
 });
 
+Deno.test("a restored state replaces the messages that count as delivered", () => {
+  const redelivered = (message: number) =>
+    new HistoryWriter().deliver(2, 0, 1, 2)
+      .add({ event: "restored", process: 0, sequence: [1] })
+      .add({ event: "delivered", process: 0, message });
+  assert.deepEqual(redelivered(2).violated, []);
+  assert.ok(redelivered(1).violated.includes("integrity"));
+});
+
+Deno.test("a fork is found after more messages than the stack has frames", () => {
+  const history = new HistoryWriter();
+  for (let message = 2; message <= 30_000; message++) history.deliver(message, 0, 1);
+  assert.deepEqual(history.deliver(30_001, 0).deliver(30_002, 1).violated, ["one-sequence"]);
+});
+
 Deno.test("an operator may be needed only without a majority of the latest view", () => {
   const stuck = (...reachable: number[]) =>
     new HistoryWriter().add({ event: "operator-needed", reachable }).violated;
