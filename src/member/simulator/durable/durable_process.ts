@@ -253,7 +253,7 @@ export class DurableProcess extends SimulatedEndpointHost<DurableGroup> implemen
     const lacksEntry = ({ id }: Member) => {
       const { state, firstIndex, entries } = this.#findProcess(id)!.disk.synced;
       if (index <= (state?.snapshot?.index ?? 0)) return false;
-      const entry = entries[index - firstIndex];
+      const entry = entries.get(index - firstIndex);
       return entry === undefined || decodeMessage(readContent(entry)) !== message;
     };
     if (this.#views.findLast((members) => !members.some(lacksEntry)) !== undefined) return [];

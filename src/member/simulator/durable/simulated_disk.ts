@@ -27,11 +27,30 @@ const PRUNED_PER_CALL = 16;
 /** The share of power cuts that leave garbage in an unfinished download. */
 const GARBLED_DOWNLOAD_RATE = 0.7;
 
+/** The entries that an append-only array had at one moment, without a copy of them. */
+class LogVersion {
+  readonly #entries: readonly Uint8Array[];
+  readonly length: number;
+
+  constructor(entries: readonly Uint8Array[]) {
+    this.#entries = entries;
+    this.length = entries.length;
+  }
+
+  get(offset: number): Uint8Array | undefined {
+    return offset < this.length ? this.#entries[offset] : undefined;
+  }
+
+  slice(start = 0): Uint8Array[] {
+    return this.#entries.slice(start, this.length);
+  }
+}
+
 /** A version of the database. */
 export interface Database {
   readonly state: MemberState | null;
   readonly firstIndex: number;
-  readonly entries: readonly Uint8Array[];
+  readonly entries: LogVersion;
   readonly commitCount: number;
   readonly fileIdentity: string | null;
   /** What `CopyDetector` has to find out. */
@@ -41,7 +60,7 @@ export interface Database {
 export const EMPTY_DATABASE: Database = {
   state: null,
   firstIndex: 1,
-  entries: [],
+  entries: new LogVersion([]),
   commitCount: 0,
   fileIdentity: null,
   isCopy: false,
@@ -188,7 +207,7 @@ export class SimulatedDisk {
   }
 
   get #contents(): Uint8Array[] {
-    return [...this.files.values(), ...this.cached.entries];
+    return [...this.files.values(), ...this.cached.entries.slice()];
   }
 }
 
@@ -207,6 +226,7 @@ export class SimulatedStore implements DurableStore {
   readonly #observer: StoreObserver;
   readonly #copyDetector: CopyDetector;
   readonly #now: () => Millis;
+  /** The database's versions share this array, so only `append` may change it in place. */
   #entries: Uint8Array[];
   /** The synced files that are waiting for their final name. */
   readonly #prepared = new Map<"download" | "program", Uint8Array>();
@@ -222,7 +242,7 @@ export class SimulatedStore implements DurableStore {
     this.#disk = disk;
     this.#observer = observer;
     this.#now = now;
-    this.#entries = [...disk.cached.entries];
+    this.#entries = disk.cached.entries.slice();
     const { fileIdentity, commitCount } = disk.cached;
     this.#copyDetector = new CopyDetector(disk.sentinels, fileIdentity, commitCount);
     this.isCopy = this.#copyDetector.isCopy;
@@ -269,7 +289,7 @@ export class SimulatedStore implements DurableStore {
 
   truncate(index: number): void {
     assert(index >= this.firstIndex - 1, "only stored entries are truncated");
-    this.#entries.splice(index + 1 - this.firstIndex);
+    this.#entries = this.#entries.slice(0, index + 1 - this.firstIndex);
     this.truncationCount++;
     this.hasUnsyncedChanges = true;
   }
@@ -277,7 +297,7 @@ export class SimulatedStore implements DurableStore {
   prune(index: number): boolean {
     const count = Math.min(index + 1 - this.firstIndex, PRUNED_PER_CALL);
     if (count <= 0) return false;
-    this.#entries.splice(0, count);
+    this.#entries = this.#entries.slice(count);
     this.firstIndex += count;
     this.hasUnsyncedChanges = true;
     return this.firstIndex <= index;
@@ -317,7 +337,7 @@ export class SimulatedStore implements DurableStore {
     this.#disk.cached = {
       state,
       firstIndex,
-      entries: [...this.#entries],
+      entries: new LogVersion(this.#entries),
       commitCount: this.#disk.cached.commitCount + 1,
       fileIdentity: this.#copyDetector.identity,
       isCopy: false,

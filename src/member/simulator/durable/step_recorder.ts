@@ -128,7 +128,10 @@ export class StepRecorder {
     const isNewSnapshot = snapshot !== previous.state?.snapshot;
     // A log changes only at its ends, so the search stops at the last entry that has stayed.
     const shift = firstIndex - previous.firstIndex;
-    const lastKept = entries.findLastIndex((entry, i) => entry === previous.entries[i + shift]);
+    let lastKept = entries.length - 1;
+    while (lastKept >= 0 && entries.get(lastKept) !== previous.entries.get(lastKept + shift)) {
+      lastKept--;
+    }
     return {
       state,
       firstIndex,

@@ -102,10 +102,10 @@ for (const [ending, end] of Object.entries(ENDINGS)) {
       scene.start("ab");
       goOn(scene);
       const { disk, process } = scene.server("c");
-      const { entries } = disk.synced;
+      const entries = disk.synced.entries.slice();
       process?.resume();
       scene.start("c");
-      assert.deepEqual([scene.server("c").process, disk.synced.entries], [null, entries]);
+      assert.deepEqual([scene.server("c").process, disk.synced.entries.slice()], [null, entries]);
       assert.match(said(scene, "c"), /keep its data: .* position 3, .*member recover data\/c /);
       assert.match(said(scene, "a"), /c at .* has committed messages that this group has lost/);
       assert.equal(scene.viewAt("a"), "ab");
