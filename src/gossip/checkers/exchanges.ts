@@ -12,7 +12,7 @@ import type {
   Rumor,
   SupplyMessage,
 } from "../history/exchange_steps.ts";
-import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
+import type { GossipHistory } from "../history/gossip_history.ts";
 import { SeenRumorsModel } from "../history/seen_rumors_model.ts";
 import type { GossipViolation } from "./violation.ts";
 
@@ -61,11 +61,7 @@ function checkStep(
         checkFollowUpDigest(laterSent, needsMore ? step.from : null, seenRumors);
     }
     case "supply": {
-      if (
-        !step.message.rumors.every(({ run, seq }) =>
-          seenRumors.has(rumorKeyWithoutOrigin(run, seq))
-        )
-      ) {
+      if (!step.message.rumors.every(({ run, seq }) => seenRumors.hasRange(run, seq, seq))) {
         return "ignored a rumor in a supply";
       }
       const needsMore = step.message.isMore && step.isAnyNew;
@@ -140,17 +136,7 @@ function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
 }
 
 function hasSeenAllListed(seenRumors: SeenRumorsModel, { entries }: Digest): boolean {
-  for (const { run, ranges } of entries) {
-    for (const [first, last] of ranges) {
-      for (let seq = first; seq <= last; seq++) {
-        if (!seenRumors.has(rumorKeyWithoutOrigin(run, seq))) return false;
-      }
-    }
-  }
-  return true;
-}
-
-/** Returns a rumor's key without its origin, since `run` is unique in a simulation. */
-function rumorKeyWithoutOrigin(run: number, seq: number): string {
-  return rumorKey({ origin: 0, run, seq });
+  return entries.every(({ run, ranges }) =>
+    ranges.every(([first, last]) => seenRumors.hasRange(run, first, last))
+  );
 }

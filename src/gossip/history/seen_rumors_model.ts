@@ -3,12 +3,13 @@
  * sequence numbers have too many gaps, the rumors in the oldest gap are skipped and count as seen.
  */
 
+import { findFirstTrue } from "../../base/binary_search.ts";
 import { type HistoryRumorId, rumorKey } from "./gossip_history.ts";
 
 export class SeenRumorsModel {
   readonly #maxRanges: number;
   readonly #seenKeys = new Set<string>();
-  /** The sequence numbers seen from each process, ascending; empty if gaps are unlimited. */
+  /** The sequence numbers seen from each process, ascending. */
   readonly #seqsByRun = new Map<number, number[]>();
 
   /** @param maxRanges The maximum number of ranges per origin. */
@@ -26,12 +27,20 @@ export class SeenRumorsModel {
     return this.#seenKeys.has(key);
   }
 
+  /** Returns whether all of a process's rumors from `first` to `last` were seen or skipped. */
+  hasRange(run: number, first: number, last: number): boolean {
+    const seqs = this.#seqsByRun.get(run) ?? [];
+    const firstIndex = findFirstTrue(seqs.length, (i) => seqs[i]! >= first);
+    return seqs[firstIndex + last - first] === last;
+  }
+
   add(rumor: HistoryRumorId): void {
-    this.#seenKeys.add(rumorKey(rumor));
-    if (this.#maxRanges === Infinity) return;
+    const key = rumorKey(rumor);
+    if (this.#seenKeys.has(key)) return;
+    this.#seenKeys.add(key);
     const seqs = this.#seqsByRun.getOrInsertComputed(rumor.run, () => []);
-    const insertIndex = seqs.findIndex((seenSeq) => seenSeq > rumor.seq);
-    seqs.splice(insertIndex === -1 ? seqs.length : insertIndex, 0, rumor.seq);
+    seqs.splice(findFirstTrue(seqs.length, (i) => seqs[i]! > rumor.seq), 0, rumor.seq);
+    if (this.#maxRanges === Infinity) return;
     const gapIndexes = seqs.keys().filter((i) => i > 0 && seqs[i]! > seqs[i - 1]! + 1).toArray();
     if (gapIndexes.length < this.#maxRanges) return;
     const oldestGapIndex = gapIndexes[0]!;

@@ -79,16 +79,17 @@ export class SeenRumors {
 
 /** Looks up rumors in a node's digest. */
 export class DigestIndex {
-  readonly #ranges = new Map<string, readonly SeqRange[]>();
+  /** By origin and run, so that looking up every stored rumor builds no keys. */
+  readonly #ranges = new Map<NodeName, Map<number, readonly SeqRange[]>>();
 
   constructor(entries: readonly DigestEntry[]) {
     for (const { origin, run, ranges } of entries) {
-      this.#ranges.set(processKey(origin, run), ranges);
+      this.#ranges.getOrInsertComputed(origin, () => new Map()).set(run, ranges);
     }
   }
 
   has({ origin, run, seq }: RumorId): boolean {
-    const ranges = this.#ranges.get(processKey(origin, run));
+    const ranges = this.#ranges.get(origin)?.get(run);
     return ranges !== undefined && contains(ranges, seq);
   }
 }

@@ -24,6 +24,7 @@ import type {
   RumorDelivered,
   RumorSendCount,
 } from "../../../src/gossip/history/gossip_history.ts";
+import { SeenRumorsModel } from "../../../src/gossip/history/seen_rumors_model.ts";
 
 const NODES = 3;
 const LIMITS = {
@@ -596,4 +597,16 @@ Deno.test("an old rumor must be marked as earlier, a new one must not, and one i
     );
     assert.equal(check(new HistoryBuilder().say(0).begin(1), isEarlier), undefined);
   }
+});
+
+Deno.test("a range counts as seen only if each of its rumors was seen or skipped", () => {
+  const seen = new SeenRumorsModel(3);
+  const add = (...seqs) => seqs.forEach((seq) => seen.add({ origin: 0, run: 7, seq }));
+  const has = (...ranges) => ranges.map(([first, last]) => seen.hasRange(7, first, last));
+  add(5, 2, 3, 3, 7);
+  assert.deepEqual(has([2, 3], [5, 5]), [true, true]);
+  assert.deepEqual(has([1, 3], [2, 5], [4, 5], [7, 8]), [false, false, false, false]);
+  assert.equal(seen.hasRange(8, 2, 2), false);
+  add(9);
+  assert.deepEqual(has([2, 5], [2, 7]), [true, false]);
 });
