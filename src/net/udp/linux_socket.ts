@@ -30,6 +30,7 @@ type SocketOption = readonly [level: number, name: number];
 export const SO_TYPE: SocketOption = [1, 3];
 export const SO_SNDBUF: SocketOption = [1, 7];
 export const SO_RCVBUF: SocketOption = [1, 8];
+export const UDP_SEGMENT: SocketOption = [17, 103];
 const IP_MTU: SocketOption = [0, 14];
 const IPV6_MTU: SocketOption = [41, 24];
 
@@ -99,6 +100,11 @@ export class LinuxSocket {
     this.#descriptor = descriptor;
     this.#errno = new Deno.UnsafePointerView(libc.__errno_location()!);
     this.#pollRequest = Int32Array.of(descriptor, POLLIN);
+  }
+
+  /** A kernel before 4.18 would ignore a message's segment size, and send one long datagram. */
+  get canSegment(): boolean {
+    return this.getOption(UDP_SEGMENT) !== null;
   }
 
   /** Returns an integer option, or null if the kernel doesn't know it. */

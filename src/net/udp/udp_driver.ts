@@ -40,9 +40,11 @@ export interface UdpDriver {
   readonly failedSends: number;
   /**
    * Sends a datagram at the next `flush` at the latest. The caller may then reuse the bytes.
-   * Datagrams keep their order, unless Deno defers them, as it does in a long burst.
+   * Datagrams to one address keep their order, unless Deno defers them, as it does in a long burst.
+   *
+   * @param isBroadcast Whether consecutive calls with this array send the same bytes.
    */
-  send(bytes: Uint8Array, to: Deno.NetAddr): void;
+  send(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast?: boolean): void;
   /** Sends the queued datagrams. It is called anyway once the current task ends. */
   flush(): void;
   /**

@@ -4,6 +4,7 @@ import { Errno } from "../../../src/net/udp/linux_socket.ts";
 import { datagramsOfSizes, linuxTest, repeat, udp } from "./datagrams.ts";
 
 const EPERM = 1;
+const EIO = 5;
 const ENOSYS = 38;
 const [A, B, C] = [udp("127.0.0.1", 1), udp("127.0.0.1", 2), udp("127.0.0.1", 3)];
 
@@ -13,19 +14,23 @@ class Fixture {
   results: number[] = [];
   /** The result of a call without messages. */
   emptyResult = 0;
-  /** The number of datagrams that the socket has accepted in each call. */
+  /** The number of messages that the socket has accepted in each call. */
   accepted: number[] = [];
   readonly fallbacks: [Uint8Array, Deno.NetAddr][] = [];
-  readonly sender = new BatchSender(
-    { sendMessages: (_headers, count) => this.#sendMessages(count) },
-    { send: (bytes, to) => void this.fallbacks.push([bytes.slice(), to]) },
-  );
+  readonly sender: BatchSender;
+
+  constructor({ canSegment = false } = {}) {
+    this.sender = new BatchSender(
+      { canSegment, sendMessages: (_headers, count) => this.#sendMessages(count) },
+      { send: (bytes, to) => void this.fallbacks.push([bytes.slice(), to]) },
+    );
+  }
 
   /** Sends datagrams of these sizes to each destination, and returns {@linkcode accepted}. */
   send(sizes: readonly number[], destinations = [A]): number[] {
     this.accepted = [];
     for (const bytes of datagramsOfSizes(sizes)) {
-      for (const to of destinations) this.sender.add(bytes, to);
+      for (const to of destinations) this.sender.add(bytes, to, true);
     }
     this.sender.flush();
     return this.accepted;
@@ -81,4 +86,41 @@ linuxTest("a missing sendmmsg is reported, and loses no datagram", () => {
   fixture.send([9, 9]);
   assert.deepEqual(fixture.fallbacks, addressed([9, 9], A));
   assert.equal(fixture.sender.failure, "sendmmsg failed with errno 38");
+});
+
+linuxTest("a destination's run of eight or more equal datagrams is one message", () => {
+  const fixture = new Fixture({ canSegment: true });
+  assert.deepEqual(fixture.send([...repeat(1000, 40), 90], [A, B, C]), [3]);
+  assert.deepEqual(fixture.send(repeat(1000, 7)), [7]);
+  assert.deepEqual(fixture.send([...repeat(1000, 8), 1001]), [2]);
+  assert.deepEqual(fixture.send([...repeat(1000, 8), 90, 90]), [2]);
+  assert.deepEqual(fixture.send([...repeat(1000, 8), 0]), [2]);
+  assert.deepEqual(fixture.send(repeat(1232, 100)), [2]);
+  assert.deepEqual(fixture.send(repeat(1233, 8)), [8], "the path may not carry these whole");
+});
+
+linuxTest(
+  "after a segmented message has failed, its datagrams and all later ones go singly",
+  () => {
+    const fixture = new Fixture({ canSegment: true });
+    const sizes = [...repeat(1000, 9), 90];
+    fixture.results = [-Errno.EAGAIN];
+    fixture.send(sizes);
+    assert.deepEqual(fixture.send(sizes), [1], "a full buffer is no failure");
+    fixture.results = [-EIO];
+    fixture.send(sizes);
+    assert.deepEqual(fixture.fallbacks, [...addressed(sizes, A), ...addressed(sizes, A)]);
+    assert.deepEqual(fixture.send(sizes), [10]);
+    assert.equal(fixture.sender.failure, null);
+  },
+);
+
+linuxTest("an array that is sent again with other contents is copied again", () => {
+  const fixture = new Fixture();
+  fixture.results = [-Errno.EAGAIN];
+  const bytes = Uint8Array.of(1);
+  fixture.sender.add(bytes, A);
+  fixture.sender.add(bytes.fill(2), B);
+  fixture.sender.flush();
+  assert.deepEqual(fixture.fallbacks, [[Uint8Array.of(1), A], [Uint8Array.of(2), B]]);
 });

@@ -60,6 +60,15 @@ class Loop implements Disposable {
   }
 }
 
+linuxTest("the kernel cuts a segmented message into the same datagrams", async () => {
+  using loop = new Loop();
+  const sendMessages = loop.calls.sendMessages.bind(loop.calls);
+  const results: number[] = [];
+  loop.calls.sendMessages = (...args) => results[results.length] = sendMessages(...args);
+  await loop.exchange(datagramsOfSizes([...repeat(1232, 62), 100, 0, ...repeat(3, 8)]));
+  assert.deepEqual(results, loop.calls.canSegment ? [4] : [32, 32, 8]);
+});
+
 linuxTest("polling starts under load and ends when idle, and nothing is lost", async () => {
   using loop = new Loop();
   for (let round = 0; round < 3; round++) {

@@ -6,7 +6,7 @@ linuxTest("a payload may reach the end of the data", () => {
   const vector = new MessageVector(2, 100);
   vector.data.set([1, 2, 3], 97);
   vector.setPayload(1, 97, 3);
-  assert.deepEqual(vector.payload(1), Uint8Array.of(1, 2, 3));
+  assert.deepEqual(vector.datagrams(1), [Uint8Array.of(1, 2, 3)]);
 });
 
 linuxTest("a payload outside the vector is rejected, and changes nothing", () => {
