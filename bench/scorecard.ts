@@ -31,8 +31,8 @@ import { type Experiment, type ExperimentName, EXPERIMENTS } from "./scorecard/e
 import { type Row, ROWS } from "./scorecard/rows.ts";
 import { COLUMNS, experimentsOf, type Outcome, runInTurns, scoreOf } from "./scorecard/scores.ts";
 
-/** A run takes less than a minute; after this long, it hangs. */
-const RUN_TIMEOUT_MS = 120_000;
+/** A run takes less than two minutes; after this long, it hangs. */
+const RUN_TIMEOUT_MS = 240_000;
 
 /** In the first line of /proc/stat; see proc_stat(5). */
 const STEAL_FIELD = 8;

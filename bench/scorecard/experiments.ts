@@ -321,7 +321,7 @@ function corosyncOfSize(members: number): Experiment {
   };
 }
 
-/** The figures of one message at a time, and the rate when all members send. */
+/** The figures of one message at a time, and the rate when all members send: cold, and then warm. */
 async function atSize(
   { hasOffloads }: Setup,
   contender: Contender,
@@ -335,7 +335,9 @@ async function atSize(
   const load = { ...MEASUREMENTS.large, members, senders: members, messages };
   const figures = await runOnce(machines, run, single);
   const { perSecond } = await runOnce(machines, run, load);
-  return { ...figures, perSecond };
+  for (let i = 1; i < WARM_UP_RUNS; i++) await runOnce(machines, run, load);
+  const { perSecond: warmPerSecond } = await runOnce(machines, run, load);
+  return { ...figures, perSecond, warmPerSecond };
 }
 
 async function memberSetup(executable: string, group: Group): Promise<MemberSetup> {

@@ -75,17 +75,23 @@ function row(subject: Subject, target: Target | null, ...references: Reference[]
   return { ...subject, references, target };
 }
 
+/** The targets for the p99 of single messages, by the size of the group. */
+const SIZE_P99_RATIOS = { 3: 1.2, 10: 3.3, 30: 2.2 } as const;
+
 function sizeRows(members: 3 | 10 | 30): Row[] {
   const experiment = `size-${members}` as const;
-  const single = latency("size", `${members} members, one message at a time`, experiment, "p50");
+  const what = `${members} members, one message at a time`;
+  const single = latency("size", what, experiment, "p50");
   const cost = { ...single, what: "the same: datagrams per message" };
   const load = rate("size", `${members} members, all send 1000 B: messages/s`, experiment);
   const reference = { experiment: `${experiment}-corosync` } as const;
   const isLarge = members === 30;
   return [
     row(single, isLarge ? ["under", 1.5] : null, reference),
+    row(latency("size", what, experiment, "p99"), ["under", SIZE_P99_RATIOS[members]], reference),
     row({ ...cost, figure: "datagramsPerMessage" }, null),
-    row(load, isLarge ? ["over", 0.6] : null, reference),
+    row(load, members === 3 ? null : ["over", isLarge ? 0.6 : 2.5], reference),
+    row(warm(load, "warmPerSecond"), isLarge ? ["over", 1.1] : null, reference),
   ];
 }
 
