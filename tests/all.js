@@ -342,6 +342,7 @@ import "./multicast/protocol/transport/recent_repairs_test.ts";
 import "./multicast/protocol/transport/reliable_multicast_test.ts";
 import "./multicast/protocol/transport/rtt_estimator_test.ts";
 import "./multicast/protocol/transport/segment_buffer_test.ts";
+import "./multicast/protocol/transport/send_turns_test.ts";
 import "./multicast/protocol/views/coordinators_test.ts";
 import "./multicast/protocol/views/departures_test.ts";
 import "./multicast/protocol/views/failure_detector_test.ts";

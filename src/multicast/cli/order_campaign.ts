@@ -25,7 +25,7 @@ import type { SavedTopology } from "../../simulation/host/saved_run_file.ts";
 import { countPlannedProcesses } from "../../simulation/simulator/planned_events.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
-import { CARRIER_COVERAGE, requiredCoverage } from "../protocol/coverage.ts";
+import { CARRIER_COVERAGE, requiredCoverage, TURN_COVERAGE } from "../protocol/coverage.ts";
 import { ORDER_BUGS, type PlantedBug } from "../simulator/order_bugs.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
 import {
@@ -84,6 +84,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     this.coveragePoints = [
       ...requiredCoverage(this.order),
       ...(ORDER_TRAITS[this.order].isReliable ? Object.values(CARRIER_COVERAGE) : []),
+      ...(ORDER_TRAITS[this.order].hasClock ? Object.values(TURN_COVERAGE) : []),
     ];
     this.isDefaultSwarm = topology === null && !ORDER_KNOBS.isAnySet(options);
     this.isSwarm = options.swarm || this.isDefaultSwarm;

@@ -39,6 +39,13 @@ export const CARRIER_COVERAGE = {
   rewound: new CoveragePoint("segments that had gone through TCP were sent again by UDP"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;
 
+/** Points in taking turns, which only large groups with a backlog reach. */
+export const TURN_COVERAGE = {
+  taken: new CoveragePoint("a sender took a turn"),
+  tooSlow: new CoveragePoint("a burst was so slow that its sender stopped taking turns"),
+  tooLate: new CoveragePoint("a sender gave up waiting for its turn"),
+} as const satisfies Readonly<Record<string, CoveragePoint>>;
+
 /** Points in forward error correction, which only runs with long and lossy links reach. */
 export const FEC_COVERAGE = {
   paritySent: new CoveragePoint("a sender added a parity datagram"),

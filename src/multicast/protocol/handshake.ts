@@ -12,7 +12,8 @@
  * is ready, and the first member announces when all are. These hellos also offer to relay the
  * acknowledgements. A peer without this feature ignores them and sends ordinary hellos, upon which
  * every process starts over with the ordinary handshake. The first member then never gets all offers,
- * so the processes can't disagree about the outcome.
+ * so the processes can't disagree about the outcome. The offer to take turns travels in the same way,
+ * but a member without it only keeps the others from taking turns.
  */
 
 import { Backoff } from "../../base/backoff.ts";
@@ -47,6 +48,9 @@ export class Handshake {
    * Whether each process has reported that it is ready: it has received a hello from all others.
    */
   readonly #isPeerReady: boolean[];
+  /** Whether each process is known to have offered to take turns. */
+  readonly #offersTurns: boolean[];
+  #mayTakeTurns = false;
   #isReady = false;
   #isComplete = false;
   #isRelayed: boolean;
@@ -67,7 +71,8 @@ export class Handshake {
     this.#isRelayed = mode === "relayed" || mode === "relayed-after-hellos";
     this.#hasHelloFrom = new Array(groupSize).fill(mode === "skipped" || mode === "relayed");
     this.#isPeerReady = new Array(groupSize).fill(mode === "skipped");
-    this.#hasHelloFrom[self] = this.#isPeerReady[self] = true;
+    this.#offersTurns = new Array(groupSize).fill(false);
+    this.#hasHelloFrom[self] = this.#isPeerReady[self] = this.#offersTurns[self] = true;
     this.#updateProgress();
   }
 
@@ -79,6 +84,11 @@ export class Handshake {
   /** Whether the group is large, and no member has turned out to need the ordinary handshake. */
   get isRelayed(): boolean {
     return this.#isRelayed;
+  }
+
+  /** Whether all members are known to understand turns. This may become true at any time. */
+  get mayTakeTurns(): boolean {
+    return this.#mayTakeTurns;
   }
 
   /** When to call `tick` next. */
@@ -108,6 +118,10 @@ export class Handshake {
     this.#hasHelloFrom[from] = true;
     if (flags & FrameFlag.done) this.#isPeerReady[from] = true;
     if (flags & FrameFlag.allReady) this.#markAllReady();
+    if (flags & FrameFlag.relayed && flags & FrameFlag.offersTurns && !this.#mayTakeTurns) {
+      this.#offersTurns[from] = true;
+      this.#mayTakeTurns = (flags & FrameFlag.allReady) !== 0 || this.#offersTurns.every(Boolean);
+    }
     this.#updateProgress();
     if (flags & FrameFlag.replyRequested) this.#sendHello(from, false, now, sentAt);
     if (!this.#isRelayed) {
@@ -121,6 +135,7 @@ export class Handshake {
 
   /** Records a data frame, which shows that its sender has finished the handshake. */
   receiveData({ from, flags }: Frame): void {
+    if (flags & FrameFlag.takesTurns) this.#mayTakeTurns = true;
     if (this.#isComplete) return;
     if (!this.#isPeerReady[from]) TRANSPORT_COVERAGE.dataAsHello.hit();
     if (!this.#isRelayed) this.#hasHelloFrom[from] = this.#isPeerReady[from] = true;
@@ -192,6 +207,7 @@ export class Handshake {
       (replyRequested ? FrameFlag.replyRequested : 0);
     if (this.#isRelayed) {
       this.#frame.flags |= FrameFlag.relayed | (this.#isComplete ? FrameFlag.allReady : 0);
+      if (!this.#isComplete || this.#mayTakeTurns) this.#frame.flags |= FrameFlag.offersTurns;
     }
     this.#frame.sentAt = now;
     this.#frame.echoedSentAt = echoedSentAt;

@@ -30,12 +30,16 @@ const BACKLOG_STREAM = 12;
 const STANDING_QUEUE_STREAM = 13;
 const LARGE_GROUP_STREAM = 14;
 const LOOPBACK_STREAM = 15;
+const TURNS_STREAM = 16;
 
 /**
  * Among the runs that aren't cost scenarios, the share whose group is large, or becomes large or
  * small as its members come and go.
  */
 const LARGE_GROUP_SHARE = 0.06;
+
+/** Among those, the share with a backlog for which the senders may take turns. */
+const TURNS_SHARE = 0.2;
 
 /**
  * The share of each kind of trivial run: with a single process, without messages, or with a perfect
@@ -91,7 +95,32 @@ export function drawOrderRun(
   const processes = GROUP_LIMITS.smallGroupSize + largeRandom.below(4);
   const run = drawGroupRun(seed, order, processes, random, mayUseLoopback);
   const joins = run.failureTimeoutMs === null ? 0 : largeRandom.below(4);
-  return { ...run, processes, joins, ...drawReleases(largeRandom) };
+  const largeRun = { ...run, processes, joins, ...drawReleases(largeRandom) };
+  const turnsRandom = new Random([seed, TURNS_STREAM]);
+  const hasBacklog = run.bytesPerSecond === undefined && turnsRandom.chance(TURNS_SHARE);
+  return hasBacklog ? withTurns(largeRun, turnsRandom) : largeRun;
+}
+
+/** Returns the run with a backlog of a few bursts, on short paths whose replies are often late. */
+function withTurns(run: OrderSimulationOptions, random: Random): OrderSimulationOptions {
+  const maxDatagramBytes = Math.max(run.maxDatagramBytes, 1400);
+  const payloadBytes = 900 + random.below(random.chance(0.8) ? 400 : 6000);
+  const minLimit = minHoldbackLimit(payloadBytes, maxDatagramBytes);
+  return {
+    ...run,
+    messages: Math.ceil(45_000 / payloadBytes),
+    intervalMaxMs: 0,
+    payloadBytes,
+    maxDatagramBytes,
+    sharedBufferBytes: 30_000 + random.below(70_000),
+    ...(run.holdbackLimit && { holdbackLimit: Math.max(run.holdbackLimit, minLimit) }),
+    faults: {
+      ...run.faults,
+      delayMinMs: 0,
+      delayMeanMs: roundToThousandths(random.between(1, 15)),
+      lossRate: roundToThousandths(run.faults.lossRate / 10),
+    },
+  };
 }
 
 function drawGroupRun(

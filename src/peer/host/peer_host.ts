@@ -16,6 +16,7 @@ import type { UdpStatus } from "../../codec/udp_status.ts";
 import type { Journal } from "../../history/journal.ts";
 import { answerProbe } from "../../manager/host/address_probe.ts";
 import { EndpointHost, type GroupTraffic } from "../../multicast/host/endpoint_host.ts";
+import { GROUP_LIMITS } from "../../multicast/protocol/limits.ts";
 import type { TraceEvent, TraceListener } from "../../multicast/protocol/trace/trace_event.ts";
 import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
@@ -371,8 +372,9 @@ export class PeerHost {
       released: Promise.withResolvers(),
     };
     this.#run = run;
-    // The link emulator needs punctual timers.
-    this.#host.isExclusive = this.#options.ownsThread === true && links === null;
+    // The link emulator needs punctual timers. In a large group, polling would only add wake-ups.
+    this.#host.isExclusive = this.#options.ownsThread === true && links === null &&
+      start.members.length <= GROUP_LIMITS.smallGroupSize;
     this.#options.onEvent?.({
       type: "started",
       run: start.run,

@@ -183,7 +183,7 @@ export function assertInRange(
   assertInteger(frame.from, 0, size - 1);
   assert.notEqual(frame.from, self);
   if (frame.flags & FrameFlag.relayed) {
-    assertInteger(frame.flags, 8, frame.kind === FrameKind.hello ? 31 : 15);
+    assertInteger(frame.flags, 8, 31);
     assert.ok(frame.kind === FrameKind.hello || frame.kind === FrameKind.data);
   } else assertInteger(frame.flags, 0, 7);
   assert.ok([0, 1, 2, FrameKind.parity].includes(frame.kind));

@@ -5,6 +5,7 @@ import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { MAX_DATAGRAM_BYTES } from "../../../src/codec/tuples.ts";
 import {
   Frame,
+  FrameFlag,
   FrameKind,
   MAX_FRAGMENTS,
   MAX_GAPS_PER_FRAME,
@@ -110,6 +111,32 @@ for (const [name, frame] of Object.entries(FRAMES)) {
     }));
   });
 }
+
+Deno.test("a burst's segments may fill the room of the acknowledgements, which follow them", () => {
+  const payload = new Uint8Array(300 - maxHeaderBytes(0));
+  const frame = relayedFrame(6, 6, 300, {
+    clock: 302,
+    sent: 8,
+    acks: [MAX_SEQ, 8, MAX_SEQ],
+    firstSeq: 7,
+    segments: [[301, 0, payload], [302, 0, payload]],
+  });
+  frame.flags |= FrameFlag.takesTurns;
+  frame.isBurst = true;
+  const datagrams = datagramsOf(frame, 300);
+  assert.deepEqual(datagrams.map((datagram) => decodeValue(datagram)), [
+    [1, 1, RUN, 1, 28, 0, 0, 0, 302, 8, [], [], 7, [301, 0, payload]],
+    [1, 1, RUN, 1, 28, 0, 0, 0, 302, 8, [], [], 8, [302, 0, payload]],
+    [1, 1, RUN, 1, 24, 6, 6, 300, 302, 8, [MAX_SEQ, 8, MAX_SEQ], [], 0, []],
+  ]);
+  assert.deepEqual(datagrams.map((datagram) => readOk(datagram).acks[0]), [0, 0, MAX_SEQ]);
+});
+
+Deno.test("only a relayed datagram without an announced time may lack the acknowledgements", () => {
+  for (const head of [[1, 1, RUN, 1, 8, 0, 0, 5], [1, 1, RUN, 1, 0]]) {
+    assert.equal(read(writeMsgpack([...head, 9, 0, [], [], 0, []]))[0], "malformed");
+  }
+});
 
 function readOk(bytes: Uint8Array): Frame {
   const [result, frame] = read(bytes, ORDERED);

@@ -51,7 +51,8 @@ export class Peer implements ViewSyncOutbox {
     const { failureTimeoutMs, survivorsMayContinue } = world;
     const mayContinue = () => survivorsMayContinue;
     const sequencer = world.preferenceOf(id);
-    const options = { order, sequencer, fragmentBytes: () => 100, failureTimeoutMs, mayContinue };
+    const fragmentBytes = () => world.fragmentBytes;
+    const options = { order, sequencer, fragmentBytes, failureTimeoutMs, mayContinue };
     this.group = new ViewSyncGroup(self, { ...options, limits: world.limits }, this);
   }
 
@@ -86,7 +87,7 @@ export class Peer implements ViewSyncOutbox {
     const size = members.length;
     const reader = new DatagramReader(run, self, size, highestSegmentKind(this.#world.order));
     this.#runs.set(run, { reader, frame: new Frame(size) });
-    const writer = new DatagramWriter(run, 300);
+    const writer = new DatagramWriter(run, this.#world.fragmentBytes + 200);
     const send = (to: Member, bytes: Uint8Array) => this.#world.send(this, to.port, bytes.slice());
     return {
       send: (to, frame) => writer.write(frame, (bytes) => send(members[to]!, bytes)),
@@ -150,6 +151,9 @@ export class World {
   preferenceOf: (id: number) => string | undefined = () => undefined;
   /** The limits of the processes that are added from now on. */
   limits = {};
+  fragmentBytes = 100;
+  /** The size of every message; null for a mix of short ones and ones with several fragments. */
+  messageBytes: number | null = null;
   /** Called when a process receives or delivers what no correct process sends. */
   onGarbage = (description: string): void => {
     throw new Error(description);
@@ -277,8 +281,7 @@ export class World {
       peer.remainingCount--;
       peer.nextAt = this.now + this.#random.between(0, peer.intervalMs);
       const name = `${peer.id}:${group.multicastCount + 1}`;
-      // Some take several fragments.
-      const size = this.#random.chance(0.2) ? 350 : name.length;
+      const size = this.messageBytes ?? (this.#random.chance(0.2) ? 350 : name.length);
       group.multicast(new TextEncoder().encode(name.padEnd(size)), this.now);
     }
     group.tick(this.now);
