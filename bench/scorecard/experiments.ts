@@ -33,7 +33,12 @@ import {
   PACKET_BUNDLE_BYTES,
   startJgroups,
 } from "../peers/machines/jgroups.ts";
-import { enterNamespaces, FOLDER, Machines } from "../peers/machines/machines.ts";
+import {
+  type CongestionControl,
+  enterNamespaces,
+  FOLDER,
+  Machines,
+} from "../peers/machines/machines.ts";
 import type { Measurement, Result } from "../peers/measurement.ts";
 import { MEASUREMENTS } from "../peers/measurements.ts";
 import { measureLab } from "../peers/mpcomm.ts";
@@ -152,16 +157,9 @@ export const EXPERIMENTS = {
   "regions-1000-portable": mpcommOverRegions(1000, { udp: "portable" }),
   "regions-1000-member": membersOverRegions("open"),
   "regions-1000-member-closed": membersOverRegions("closed"),
-  "regions-tcp": {
-    system: "tcp",
-    title: "plain TCP",
-    measure: (setup) =>
-      overRegions(setup, 1000, async (machines, load) => {
-        const perSecond = Math.min(...await runTcp(machines, load, load.members));
-        // Its members write and read 64 KiB at a time, whatever the size of a message.
-        return { perSecond, smallPerSecond: perSecond * load.payloadBytes / 64 };
-      }),
-  },
+  "regions-tcp": tcpOverRegions("cubic"),
+  "regions-tcp-loss1": tcpOverRegions("cubic", 0.01),
+  "regions-tcp-loss1-bbr": tcpOverRegions("bbr", 0.01),
   "regions-corosync": corosyncOverRegions("open"),
   "regions-corosync-closed": corosyncOverRegions("closed"),
   "regions-jgroups": {
@@ -269,6 +267,20 @@ function mpcommOverRegions(
           commonOptions: await secretOptions(group),
         });
         return { perSecond: summary.deliveredPerSecond ?? NaN };
+      }, lossRate),
+  };
+}
+
+function tcpOverRegions(congestionControl: CongestionControl, lossRate = 0): Experiment {
+  return {
+    system: "tcp",
+    title: `plain TCP, ${congestionControl.toUpperCase()}`,
+    measure: (setup) =>
+      overRegions(setup, 1000, async (machines, load) => {
+        await machines.setCongestionControl(congestionControl);
+        const perSecond = Math.min(...await runTcp(machines, load, load.members));
+        // Its members write and read 64 KiB at a time, whatever the size of a message.
+        return { perSecond, smallPerSecond: perSecond * load.payloadBytes / 64 };
       }, lossRate),
   };
 }

@@ -110,6 +110,7 @@ const BRIDGE_MEMORY: Subject = {
   better: "lower",
 };
 const REGIONS_CLOSED = regions("closed", "closed group");
+const REGIONS_LOSSY = regions("loss1", "1 % loss");
 const CLOSED_BRIDGE = rate("closed", "closed group, 1000 B: messages/s", "bridge-1000-closed");
 const CLOSED_MEMORY: Subject = { ...BRIDGE_MEMORY, name: "closed", ours: "bridge-1000-closed" };
 const LOOPBACK_LARGE = rate("loopback-1000", "loopback, 3 × 1000 B: messages/s", "loopback-1000");
@@ -154,7 +155,10 @@ export const ROWS: readonly Row[] = [
   row(regions("member-closed", "closed group through `member`"), ["over", 1.5], {
     experiment: "regions-corosync-closed",
   }),
-  row(regions("loss1", "1 % loss"), NO_LOWER, { experiment: "regions-1000-loss1-release" }),
+  row(REGIONS_LOSSY, ["over", 0.4], { experiment: "regions-1000" }),
+  row(REGIONS_LOSSY, null, { experiment: "regions-tcp-loss1" }),
+  row(REGIONS_LOSSY, null, { experiment: "regions-tcp-loss1-bbr" }),
+  row(REGIONS_LOSSY, NO_LOWER, { experiment: "regions-1000-loss1-release" }),
   row(regions("loss5", "5 % loss"), NO_LOWER, { experiment: "regions-1000-loss5-release" }),
   row(REGIONS_SMALL, NO_LOWER, { experiment: "regions-64-release" }),
   row(REGIONS_SMALL, null, { experiment: "regions-tcp", figure: "smallPerSecond" }),

@@ -97,6 +97,9 @@ export interface Passed {
   readonly otherBytes: number;
 }
 
+/** A congestion control of Linux's TCP. */
+export type CongestionControl = "cubic" | "bbr";
+
 /** Folders that belong to a machine; what is in them is nobody else's. */
 const OWN_FOLDERS = ["/run", "/dev/shm", "/var/lib/corosync", "/var/log/corosync"];
 
@@ -219,12 +222,17 @@ export class Machines implements AsyncDisposable {
         // The queue is as long as a network card's and that of the system before it.
         "ip link set eth0 txqueuelen 10000 up",
         `ip address add ${addressOf(i + 1)}/24 dev eth0`,
-        // TCP as Linux ships it, whatever this machine prefers; ip-route(8). The sysctl refuses it in
-        // a namespace, unless every user may choose it.
-        "ip route replace 10.77.0.0/24 dev eth0 congctl cubic",
         "ip route add default dev eth0",
       ]);
     }
+    // TCP as Linux ships it, whatever this machine prefers.
+    await this.setCongestionControl("cubic");
+  }
+
+  /** Sets the congestion control of the TCP connections that are opened from now on. */
+  async setCongestionControl(name: CongestionControl): Promise<void> {
+    // See ip-route(8). In a namespace, the sysctl accepts only what every user may choose.
+    await this.#configureAll([`ip route replace 10.77.0.0/24 dev eth0 congctl ${name}`]);
   }
 
   async #configureAll(commands: readonly string[]): Promise<void> {
