@@ -1,6 +1,7 @@
-/** Congestion control on slow and crowded paths, without random faults. */
+/** Congestion control on slow and crowded paths. */
 
 import assert from "node:assert/strict";
+import { GroupProcess } from "../../../src/multicast/protocol/group_process.ts";
 import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
 import { longTest } from "../../effort.ts";
 import { simulatePath } from "./runs.ts";
@@ -20,6 +21,25 @@ longTest("a short path that drops the first window isn't taken for loopback", ()
   const shares = [1, 2, 3, 4].map((seed) => measure(4, 1, { seed, durationMs: 4000 }).used);
   const used = shares.reduce((sum, share) => sum + share) / shares.length;
   assert.ok(used > 0.75, `used ${used}`);
+});
+
+/** A round trip of 180 ms with 1 % random loss. The reorder buffer is scaled down with the rate. */
+function measureLossy(mbit: number, queueBytes?: number) {
+  return measure(mbit, 90, {
+    queueBytes,
+    durationMs: 8000,
+    faults: { ...DEFAULT_PATH.faults, lossRate: 0.01 },
+    makeProcess: (options, outbox) =>
+      new GroupProcess({ ...options, limits: { reorderLimit: 4096 } }, outbox),
+  });
+}
+
+longTest("random loss doesn't slow a sender down, but a shallow or a deep queue does", () => {
+  const [wide, shallow, deep] = [measureLossy(40), measureLossy(10, 30_000), measureLossy(10, 4e6)];
+  assert.ok(wide.used > 0.8, `used ${wide.used}`);
+  // At the wide path's rate, the narrow ones would drop 70%, or queue for seconds.
+  assert.ok(shallow.used > 0.8 && shallow.lost < 0.15, `${shallow.used}, lost ${shallow.lost}`);
+  assert.ok(deep.used > 0.8 && deep.queueMs.p99 < 180, `${deep.used}, ${deep.queueMs.p99} ms`);
 });
 
 Deno.test("retransmissions don't flood a very slow receiver", () => {

@@ -202,6 +202,18 @@ export class CarrierSelector {
     this.#switchToUdp(now);
   }
 
+  /**
+   * Handles a random loss on the way to this process. Its own first window is often too small to
+   * show one. The loss isn't this stream's, so it doesn't count once either carrier is fast.
+   */
+  onIncomingLoss(now: Millis): void {
+    const { usesTcp, udpWindowBytes, smallWindowBytes } = this.#context.stream;
+    const isFast = usesTcp
+      ? this.#needsLargeBuffers(this.#previousRate)
+      : udpWindowBytes > smallWindowBytes;
+    if (!isFast) this.onRandomLoss(now);
+  }
+
   /** Call this before each transmission, when the application has queued what it may. */
   tick(now: Millis): void {
     const { stream, tcp } = this.#context;

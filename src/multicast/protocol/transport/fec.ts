@@ -2,7 +2,7 @@
  * Forward error correction (FEC). On long paths with random loss, a sender adds parity datagrams
  * ("parities") to each stripe of data datagrams, so that a receiver can reconstruct lost datagrams
  * without waiting for a retransmission. Parities go only to receivers that report losses, and only
- * while the stream doesn't saturate a path.
+ * while the stream isn't a bulk transfer.
  *
  * Without parities, each loss blocks the whole group, for two more round trips in Lamport's order.
  * They add about a third to the bytes at 1 % loss; sending everything twice costs more, and leaves
@@ -226,7 +226,7 @@ export class FecSender {
     return this.#stripeNumber;
   }
 
-  /** Drops the current stripe without parities, because the stream saturates a path. */
+  /** Drops the current stripe without parities, because the stream is a bulk transfer. */
   abandonStripe(): void {
     this.#stripeEndsAt = Infinity;
   }

@@ -38,6 +38,12 @@ export interface SegmentConsumer {
 const MAX_SEGMENTS_PER_TURN = 512;
 
 /**
+ * A gap that blocks this many segments is requested without backoff while new ones arrive. So fast
+ * a stream has many gaps, some repairs are always lost, and the whole group waits for the last one.
+ */
+const FAST_STREAM_SEGMENTS = 512;
+
+/**
  * A range of segments that were missing when a later segment was found to exist. Some of them may
  * have arrived since.
  */
@@ -47,8 +53,9 @@ interface Gap {
   readonly detectedAt: Millis;
   /** When to request the segments that are still missing. */
   nackAt: Millis;
-  /** When the gap was last requested. */
+  /** When the gap was last requested, and how many of its segments. */
   nackedAt: Millis;
+  nackedCount: number;
   /** Whether the next request is a duplicate of the first one, rather than a retry. */
   isDuplicateDue: boolean;
 }
@@ -136,6 +143,12 @@ export class IncomingStream {
     return seq > this.#lastInOrderSeq && !this.#reorderBuffer.has(seq);
   }
 
+  /** Whether a datagram with these segments retransmits all that a gap lacks. */
+  isWholeRepair(firstSeq: number, count: number, now: Millis): boolean {
+    const gap = this.#gapOf(firstSeq);
+    return gap !== undefined && gap.nackedCount <= count && this.#isRepairDue(gap, now);
+  }
+
   /** Records that the segments up to `seq` exist. */
   recordHighestSeq(seq: number, now: Millis): void {
     if (seq <= this.#highestSeq) return;
@@ -205,7 +218,7 @@ export class IncomingStream {
       if (!gap.isDuplicateDue) gap.nackedAt = now;
       gap.isDuplicateDue = isFirstRequest && this.#duplicatesNacks &&
         isWorthDuplicating(this.#highestSeq - gap.last, this.#roundTrip);
-      const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#nackRetries + 1 : 0);
+      const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#backoffCount(gap) : 0);
       gap.nackAt = now + (gap.isDuplicateDue ? DUPLICATE_DELAY_MS : timeoutMs);
     }
     this.#gaps = remainingGaps;
@@ -216,8 +229,15 @@ export class IncomingStream {
     return firstRequestCount;
   }
 
+  /** Returns how often to double the timeout of a repeated request. */
+  #backoffCount({ last }: Gap): number {
+    return this.#nackRetries + (this.#highestSeq - last < FAST_STREAM_SEGMENTS ? 1 : 0);
+  }
+
   /** Appends a gap's missing ranges, and returns the first segment that wasn't examined. */
-  #appendMissing({ first, last }: Gap, ranges: number[], maxLength: number): number {
+  #appendMissing(gap: Gap, ranges: number[], maxLength: number): number {
+    const { first, last } = gap;
+    gap.nackedCount = 0;
     // Segments that are too far ahead would be dropped on arrival.
     const end = Math.min(last, this.#lastInOrderSeq + this.#reorderLimit);
     let seq = Math.max(first, this.#lastInOrderSeq + 1);
@@ -226,6 +246,7 @@ export class IncomingStream {
       const start = seq;
       while (seq < end && !this.#reorderBuffer.has(seq + 1)) seq++;
       ranges.push(start, seq);
+      gap.nackedCount += seq - start + 1;
     }
     return seq;
   }
@@ -238,6 +259,7 @@ export class IncomingStream {
       detectedAt,
       nackAt,
       nackedAt: -Infinity,
+      nackedCount: 0,
       isDuplicateDue: false,
     });
   }
@@ -247,12 +269,23 @@ export class IncomingStream {
    * result tunes the reordering window.
    */
   #classifyLateArrival(seq: number, now: Millis): void {
-    const gap = this.#gaps.find(({ first, last }) => first <= seq && seq <= last);
-    if (gap === undefined || this.#reorderBuffer.has(seq)) return;
-    const isRepair = gap.nackedAt !== -Infinity && !this.#roundTrip.isTooEarly(now - gap.nackedAt);
+    const gap = this.#gapOf(seq);
+    if (gap === undefined) return;
+    const isRepair = this.#isRepairDue(gap, now);
     const isSpurious = !isRepair && gap.nackedAt !== -Infinity;
     if (isSpurious) TRANSPORT_COVERAGE.nackSpurious.hit();
     this.#roundTrip.onGapFilled(isRepair ? 0 : now - gap.detectedAt, isSpurious, now);
+  }
+
+  /** Returns the gap in which a segment is missing. */
+  #gapOf(seq: number): Gap | undefined {
+    if (seq > this.#highestSeq || !this.isMissing(seq)) return undefined;
+    return this.#gaps.find(({ first, last }) => first <= seq && seq <= last);
+  }
+
+  /** Whether the gap was requested so long ago that a retransmission can have arrived. */
+  #isRepairDue({ nackedAt }: Gap, now: Millis): boolean {
+    return nackedAt !== -Infinity && !this.#roundTrip.isTooEarly(now - nackedAt);
   }
 
   #bufferSegment(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {

@@ -48,11 +48,6 @@ export class QueueDelaySamples {
     return this.count >= MIN_SAMPLES;
   }
 
-  /** Whether another batch of samples is complete. */
-  get isBatchComplete(): boolean {
-    return this.count % MIN_SAMPLES === 0;
-  }
-
   /** Adds a queueing delay that was measured with `inFlightBytes` in flight. */
   add(delayMs: Millis, inFlightBytes: number, roundTripMs: Millis): void {
     this.count++;
@@ -69,7 +64,7 @@ export class QueueDelaySamples {
    * @param rate The delivery rate, in bytes per millisecond.
    */
   indicatesQueue(roundTripMs: Millis, overflowDelayMs: Millis, rate: number): boolean {
-    if (!this.isConclusive || this.minDelayMs === Infinity) return false;
+    if (!this.isConclusive) return false;
     const thresholdMs = Math.max(
       MIN_QUEUE_DELAY_MS,
       Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, overflowDelayMs),
@@ -79,14 +74,10 @@ export class QueueDelaySamples {
     return this.minDelayMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
   }
 
-  /** Discards the recorded delays, but keeps the sample count. */
-  resetDelays(): void {
+  /** Discards the samples. */
+  reset(): void {
     this.minDelayMs = Infinity;
     this.#maxDelayMs = 0;
-  }
-
-  startRound(): void {
-    this.resetDelays();
     this.count = 0;
   }
 }

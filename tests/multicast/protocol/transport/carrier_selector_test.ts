@@ -301,6 +301,40 @@ Deno.test("a random loss on a long path postpones TCP", () => {
   assertNothingLost(world);
 });
 
+Deno.test("a random loss postpones TCP even if the receiver is silent until the repair", () => {
+  const world = new CarrierWorld({ roundTripMs: 100, expectsBacklog: true });
+  world.lossCount = 1;
+  world.waitingCount = Infinity;
+  world.run(400);
+  assertOnUdp(world, 1000);
+  assertNothingLost(world);
+});
+
+/** Process 2 multicasts 20 messages, and the first datagrams to process 0 are lost. */
+function loseIncoming(world: CarrierWorld, lossCount: number): void {
+  world.incomingLossCount = lossCount;
+  for (let i = 0; i < 20; i++) {
+    world.processes[2]!.multicast(new Uint8Array(MESSAGE_BYTES), world.time.nowMs);
+  }
+  world.run(600);
+}
+
+const INCOMING_LOSSES = [[100, 1, "UDP"], [100, 10, "TCP"], [2, 1, "TCP"]] as const;
+for (const [roundTripMs, lossCount, carrier] of INCOMING_LOSSES) {
+  Deno.test(`${lossCount} incoming lost at ${roundTripMs} ms: a new backlog takes ${carrier}`, () => {
+    const world = new CarrierWorld({ roundTripMs });
+    world.waitingCount = Infinity;
+    loseIncoming(world, lossCount);
+    (carrier === "UDP" ? assertOnUdp : assertOnTcp)(world);
+  });
+}
+
+Deno.test("an incoming loss doesn't suspend a connection that is fast", () => {
+  const world = worldOnTcp({ roundTripMs: 100 });
+  loseIncoming(world, 1);
+  assertOnTcp(world);
+});
+
 Deno.test("a datagram that is requested, but was only late, doesn't postpone TCP", () => {
   const world = new CarrierWorld({ roundTripMs: 100 });
   world.lossCount = 1;

@@ -43,6 +43,8 @@ export class CarrierWorld {
   /** The number of further data datagrams to process 2 that are lost, or this much late. */
   lossCount = 0;
   lostDelayMs = Infinity;
+  /** The number of further data datagrams from process 2 to process 0 that are lost. */
+  incomingLossCount = 0;
   /** The messages that wait for process 0 to become writable. */
   waitingCount = 0;
 
@@ -128,6 +130,8 @@ export class CarrierWorld {
     const { nowMs } = this.time;
     if (from === 0 && to === 2) this.udpBytes += bytes.length;
     if (from !== 0 && this.dropsAcks) return;
+    const isIncoming = from === 2 && to === 0 && bytes.length > MESSAGE_BYTES / 2;
+    if (isIncoming && this.incomingLossCount-- > 0) return;
     const isLost = to === 2 && bytes.length > MESSAGE_BYTES / 2 && this.lossCount-- > 0;
     const delayMs = this.#oneWayMs + (isLost ? this.lostDelayMs : 0);
     if (delayMs === Infinity) return;

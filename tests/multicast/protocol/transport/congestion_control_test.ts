@@ -76,6 +76,24 @@ Deno.test("random loss doesn't shrink the window", () => {
   assert.ok(path.run(4000, 0.01) > 0.9 * 4000 * 5000);
 });
 
+Deno.test("one late sample doesn't end slow start, wherever it falls in a round", () => {
+  for (let lateStep = 1; lateStep <= 40; lateStep++) {
+    const window = new CongestionWindow(BUFFER_SHARE_BYTES, true);
+    window.sample(80, 0, 0, 0);
+    // Every 10 ms, 5000 bytes and a hello are sent, and those of 100 ms ago are answered.
+    for (let step = 0; step <= 50; step++) {
+      const before = window.bytes;
+      const [sentBytes, now] = [5000 * step, 10 * step];
+      window.markLimiting(true);
+      window.startSample(sentBytes, now);
+      if (step < 10) continue;
+      window.sample(100, step - 10 === lateStep ? 30 : 0, sentBytes, now);
+      window.onAcked(5000 * (step - 10), sentBytes, now);
+      assert.ok(window.bytes >= before, `sample ${lateStep} was late`);
+    }
+  }
+});
+
 Deno.test("if a path has become faster or slower, the window follows", () => {
   const rates = [2000, 8000, 1000];
   const path = new Path(50, 0);
@@ -136,7 +154,7 @@ Deno.test("a window that isn't used doesn't grow", () => {
 
 Deno.test("a reduction is undone if the losses were only late arrivals", () => {
   const path = new Path(80, 5000);
-  path.run(2000); // It is still growing, and nothing queues.
+  path.run(2050); // It is still growing, and nothing queues.
   const before = path.window.bytes;
   // The window shrinks at the end of the second round with this much loss.
   for (let ms = 0; ms < 400 && path.window.bytes >= 0.9 * before; ms++) {

@@ -43,6 +43,26 @@ Deno.test("messages are split so that they fill datagrams", () => {
   assert.ok(sizes.length < 20 && sizes.slice(0, -1).every((size) => size > 1100), `${sizes}`);
 });
 
+Deno.test("messages aren't split once half of the receivers' reorder buffer is in flight", () => {
+  const limits = { ...GROUP_LIMITS, reorderLimit: 64 };
+  const outgoing = new OutgoingStream(0, 3, limits, FRAGMENT_BYTES, false);
+  multicast(outgoing, 20);
+  assert.ok(outgoing.takeSendable(0) > 32);
+  multicast(outgoing, 10);
+  assert.equal(outgoing.takeSendable(0), 10);
+});
+
+Deno.test("a stream with more than 1 MiB in flight is a bulk transfer, even in slow start", () => {
+  const limits = { ...GROUP_LIMITS, sharedBufferBytes: 2 ** 23 };
+  const outgoing = new OutgoingStream(0, 3, limits, FRAGMENT_BYTES, false);
+  const isBulkAfter = (count: number) => {
+    multicast(outgoing, count);
+    outgoing.takeSendable(0);
+    return outgoing.isBulk;
+  };
+  assert.deepEqual([isBulkAfter(900), isBulkAfter(200)], [false, true]);
+});
+
 Deno.test("a lone message isn't split", () => {
   const outgoing = stream();
   assert.equal(multicast(outgoing, 1), 1);

@@ -80,6 +80,17 @@ Deno.test("without parities, a gap that blocks many segments is requested twice,
   assert.deepEqual(receiver.requests, [2.5, 6.5, 126.5]);
 });
 
+Deno.test("a gap in a fast stream is requested without backoff, but only while segments arrive", () => {
+  const receiver = member({ hasParities: true });
+  for (let step = 1; step <= 4; step++) {
+    receiver.receive(allButFirst(600 + step));
+    receiver.runUntil(100 * step);
+  }
+  receiver.runUntil(1500);
+  const pausesMs = receiver.requests.slice(1).map((at, i) => at - receiver.requests[i]!);
+  assert.deepEqual(pausesMs, [120, 120, 120, 120, 240, 480]);
+});
+
 Deno.test("without parities, a retransmission is sent twice, as far as it is still missing", () => {
   const sender = member();
   sender.multicast(20);
