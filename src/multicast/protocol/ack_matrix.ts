@@ -142,12 +142,13 @@ export class AckMatrix {
    * ones.
    */
   lastStableSeq(p: ProcessId): number {
+    const announcedSeq = this.#announcedStableSeqs[p]!;
     let lowestSeq = Infinity;
-    for (let q = 0; q < this.#groupSize; q++) {
+    for (let q = 0; q < this.#groupSize && lowestSeq > announcedSeq; q++) {
       if (q !== p && this.#rows[q]![p]! < lowestSeq) lowestSeq = this.#rows[q]![p]!;
     }
     if (lowestSeq === Infinity) return this.#rows[p]![p]!;
-    return Math.max(lowestSeq, this.#announcedStableSeqs[p]!);
+    return Math.max(lowestSeq, announcedSeq);
   }
 
   /**

@@ -156,6 +156,11 @@ export class IncomingStream {
     this.#highestSeq = seq;
   }
 
+  /** Whether segments wait for `resume`. */
+  get isPaused(): boolean {
+    return this.#hasBacklog || this.#isConsumerFull;
+  }
+
   /**
    * Resumes passing segments to the consumer, after the consumer was full or the per-turn limit was
    * reached. Returns whether the stream has resumed.

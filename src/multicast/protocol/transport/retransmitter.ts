@@ -43,6 +43,9 @@ export class Retransmitter {
   #ackedSeq = 0;
   #now: Millis = 0;
 
+  /** The latest `retransmitAt` of all members' rate limits. */
+  #latestRetransmitAt: Millis = -Infinity;
+
   retransmittedCount = 0;
 
   /**
@@ -115,9 +118,11 @@ export class Retransmitter {
   tick(q: ProcessId, link: MemberLink, ackedSeq: number, now: Millis): void {
     this.#ackedSeq = ackedSeq;
     this.#now = now;
-    const { retransmitAt } = this.#outgoing.windowTo(q).rateLimit;
-    link.repairAt = Math.max(link.repairAt, retransmitAt);
-    link.resendAt = Math.max(link.resendAt, retransmitAt);
+    if (Math.min(link.repairAt, link.resendAt) < this.#latestRetransmitAt) {
+      const { retransmitAt } = this.#outgoing.windowTo(q).rateLimit;
+      link.repairAt = Math.max(link.repairAt, retransmitAt);
+      link.resendAt = Math.max(link.resendAt, retransmitAt);
+    }
     if (now >= link.repairAt) this.#sendRepairs(q, link);
     if (now >= link.recentRepairs.deadline) this.#sendDuplicateRepairs(q, link);
     if (now >= link.resendAt) this.#resendUnacknowledged(q, link);
@@ -147,7 +152,7 @@ export class Retransmitter {
     link.requestedRanges = requestedRanges.slice(i);
     const bytes = link.repairedBytes - repairedBytesBefore;
     const pauseMs = Math.max(MIN_REPAIR_INTERVAL_MS, this.#outgoing.chargeRepair(bytes));
-    this.#outgoing.onRetransmitted(q, bytes, this.#now);
+    this.#chargeRateLimit(q, bytes);
     link.repairAt = link.requestedRanges.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
       link.resendAt = this.#now + link.roundTrip.timeoutMs(link.timeoutCount);
@@ -190,12 +195,18 @@ export class Retransmitter {
       // Repeated timeouts alone set no limit, since the member may only be paused.
       if (link.timeoutCount === 0 || window.rateLimit.isActive) {
         window.rateLimit.onLoss(bytes);
-        this.#outgoing.onRetransmitted(q, bytes, this.#now);
+        this.#chargeRateLimit(q, bytes);
       }
       link.roundTrip.onTimeout();
     }
     link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.timeoutCount);
     link.postponeProbe(this.#now);
+  }
+
+  #chargeRateLimit(q: ProcessId, bytes: number): void {
+    this.#outgoing.onRetransmitted(q, bytes, this.#now);
+    const { retransmitAt } = this.#outgoing.windowTo(q).rateLimit;
+    this.#latestRetransmitAt = Math.max(this.#latestRetransmitAt, retransmitAt);
   }
 
   #resend(
