@@ -33,8 +33,7 @@ import { isGroupAlive, signalAndResumeGroup, signalGroup } from "../../../os/pro
 import { descendantGroups, listProcesses } from "../../../os/process_table.ts";
 import { GuardConnection } from "./guard_connection.ts";
 import { computeGuardDeadline } from "../../protocol/guard_deadline.ts";
-import { KILL_GRACE_MS } from "./guard_process.ts";
-import { BACKGROUND_WAIT_MS, type KilledProcess } from "./guard_protocol.ts";
+import { BACKGROUND_WAIT_MS, KILL_GRACE_MS, type KilledProcess } from "./guard_protocol.ts";
 import { chooseTerminalUse, JobControl, sharesTerminal, type TerminalUse } from "./job_control.ts";
 
 /** How often to check whether killed processes have exited. */
