@@ -3,10 +3,9 @@
  * returns the exit code.
  */
 
-import type { Command, CommandEntry, CommandTable } from "../../cli/command.ts";
+import type { CommandEntry, CommandTable } from "../../cli/command.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_USAGE, UsageError } from "../../cli/exit_codes.ts";
 import { printHelp } from "../../cli/help_page.ts";
-import type { OutputOptions } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { TITLE_VARIABLE } from "../../cli/terminal/standard_input.ts";
@@ -210,10 +209,9 @@ async function runCommand(
     );
     return EXIT_SUCCESS;
   }
-  const { parseOptions } = await import("../../cli/parse_options.ts");
+  const { parseAndRun } = await import("./run_command.ts");
   try {
-    const options = parseOptions(command, args, subcommandNames(table, name));
-    return await runWithOptions(table, command, options, terminalOptions);
+    return await parseAndRun(table, command, args, subcommandNames(table, name), terminalOptions);
   } catch (error) {
     if (error instanceof UsageError) {
       const { fileHint } = await import("./file_hints.ts");
@@ -222,26 +220,6 @@ async function runCommand(
     }
     throw error;
   }
-}
-
-async function runWithOptions(
-  table: CommandTable,
-  command: Command,
-  options: OutputOptions,
-  terminalOptions: TerminalOptions,
-): Promise<number> {
-  const { json, quiet, noColor } = options;
-  const color = terminalOptions.color === true && !noColor;
-  const { takesStdout: isStdoutTaken } = command;
-  const terminal = new Terminal({ ...terminalOptions, json, isStdoutTaken, quiet, color });
-  const { runAsService } = await import("../../cli/service.ts");
-  const { withRollback } = await import("../../cli/rollback.ts");
-  const { onSyncFallback } = await import("../../os/file_sync.ts");
-  onSyncFallback((reason) => terminal.warn(reason));
-  const run = () => withRollback(terminal, () => command.run(options, terminal, table));
-  const code = await runAsService(options, terminal, run);
-  terminal.progress("");
-  return code;
 }
 
 async function runWithoutCommand(
