@@ -122,7 +122,14 @@ mpcomm_tune() {
     if { nice -n 5 /bin/sh -c :; } 2>/dev/null; then mpcomm_nice='nice -n 5'; fi ;;
   esac
   case " $* " in
-  ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help'*)
+  ' tokenring '*' -- '* | ' tokenring '*' status '* | ' member status '* | ' coordinator status '*)
+    # These run most of their code once. Deno caches only what V8 compiles on loading, so V8 compiles all
+    # functions then, and optimizes none. The variable also reaches a lock's guard, which shares the cache.
+    mpcomm_tuning=
+    [ -w "${DENO_DIR:-}" ] || return 0 # Every start would compile everything.
+    DENO_DIR=$DENO_DIR/eager
+    mpcomm_set DENO_V8_FLAGS --no-lazy,--no-sparkplug,--no-maglev,--no-turbofan,--min-semi-space-size=8 ;;
+  ' participant'*' --stdin '* | ' coordinator remove '* | *' --help'*)
     mpcomm_tuning= ;;
   ' peer '*) mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=60000' ;;
   ' member --data'* | ' member -'*' --data'*)

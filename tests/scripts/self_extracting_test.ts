@@ -461,6 +461,26 @@ ioTest(
   },
 );
 
+ioTest("lock and the status commands are compiled eagerly, into a cache of their own", async () => {
+  const start = await readStart();
+  using folder = new TemporaryFolder();
+  for (
+    const [line, cache, expected] of [
+      ["tokenring ada lock -- ls --help", folder, /\/eager --no-lazy,/],
+      ["tokenring ada status", folder, /\/eager --no-lazy,/],
+      ["member status --group a", folder, /\/eager --no-lazy,/],
+      ["coordinator status", folder, /\/eager --no-lazy,/],
+      ["coordinator status", "/dev/null/deno", /\/deno $/],
+      ["tokenring ada --start", folder, /(?<!eager) $/],
+    ] as const
+  ) {
+    const script = `${start}\nmpcomm_tune ${line}; printf %s "$DENO_DIR $DENO_V8_FLAGS"`;
+    const env = { DENO_DIR: String(cache), DENO_V8_FLAGS: "" };
+    const { stdout } = await new Deno.Command("sh", { args: ["-c", script], env }).output();
+    assert.match(new TextDecoder().decode(stdout), expected, line);
+  }
+});
+
 ioTest(
   "Deno gets none of the user's runtime variables, except those for certificates",
   async () => {
