@@ -34,7 +34,7 @@ export const UDP_SEGMENT: SocketOption = [17, 103];
 const IP_MTU: SocketOption = [0, 14];
 const IPV6_MTU: SocketOption = [41, 24];
 
-export const Errno = { EINTR: 4, EAGAIN: 11 } as const;
+export const Errno = { EINTR: 4, EIO: 5, EAGAIN: 11, EINVAL: 22, EMSGSIZE: 90 } as const;
 
 const AF_INET = 2;
 const AF_INET6 = 10;

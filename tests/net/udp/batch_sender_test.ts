@@ -4,7 +4,6 @@ import { Errno } from "../../../src/net/udp/linux_socket.ts";
 import { datagramsOfSizes, linuxTest, repeat, udp } from "./datagrams.ts";
 
 const EPERM = 1;
-const EIO = 5;
 const ENOSYS = 38;
 const [A, B, C] = [udp("127.0.0.1", 1), udp("127.0.0.1", 2), udp("127.0.0.1", 3)];
 
@@ -104,12 +103,14 @@ linuxTest(
   () => {
     const fixture = new Fixture({ canSegment: true });
     const sizes = [...repeat(1000, 9), 90];
-    fixture.results = [-Errno.EAGAIN];
+    for (const errno of [Errno.EAGAIN, EPERM]) {
+      fixture.results = [-errno];
+      fixture.send(sizes);
+      assert.deepEqual(fixture.send(sizes), [1], "a full buffer or a firewall doesn't count");
+    }
+    fixture.results = [-Errno.EIO];
     fixture.send(sizes);
-    assert.deepEqual(fixture.send(sizes), [1], "a full buffer is no failure");
-    fixture.results = [-EIO];
-    fixture.send(sizes);
-    assert.deepEqual(fixture.fallbacks, [...addressed(sizes, A), ...addressed(sizes, A)]);
+    assert.deepEqual(fixture.fallbacks, [1, 2, 3].flatMap(() => addressed(sizes, A)));
     assert.deepEqual(fixture.send(sizes), [10]);
     assert.equal(fixture.sender.failure, null);
   },
