@@ -93,6 +93,9 @@ const PROCESSING_MS: Millis = 5;
  */
 const PROCESSING_BYTES = 320 * 1024;
 
+/** A batch is acknowledged by every member to every other, so a share is never smaller than this. */
+const MIN_PROCESSING_SHARE_BYTES = 128 * 1024;
+
 /** After a round with a full window and a lower rate, the window keeps this fraction of its size. */
 const WINDOW_DECAY = 7 / 8;
 
@@ -189,9 +192,9 @@ export class CarrierSelector {
     return this.#context.stream.usesTcp ? this.#roundEndsAt : Infinity;
   }
 
-  /** Opens the connections. A call before a backlog saves it their round trips. */
-  connect(): void {
-    this.#context.tcp.open();
+  /** Saves a backlog the round trips of connecting, unless it may have too many senders for TCP. */
+  connectEarly(): void {
+    if (this.#context.receiverCount < MAX_SENDERS) this.#context.tcp.open();
   }
 
   /** Saves a trial of TCP, which would take two seconds to show that it is slower. */
@@ -248,7 +251,7 @@ export class CarrierSelector {
     // Connecting takes round trips of its own, so it doesn't wait for a whole round.
     if (!this.#hasConnected && backlogMs >= MIN_BACKLOG_MS) {
       this.#hasConnected = true;
-      this.connect();
+      tcp.open();
     }
     if (backlogMs < Math.max(this.#roundTripMs, MIN_BACKLOG_MS) || tcp.state !== "open") return;
     CARRIER_COVERAGE.tcpChosen.hit();
@@ -368,7 +371,8 @@ export class CarrierSelector {
   #windowFor(rate: number): number {
     const gain = this.#isGrowing ? START_WINDOW_GAIN : WINDOW_GAIN;
     const pathBytes = gain * rate * Math.max(0, this.#roundTripMs - PROCESSING_MS);
-    const shareBytes = PROCESSING_BYTES / this.#context.receiverCount;
+    const { receiverCount } = this.#context;
+    const shareBytes = Math.max(PROCESSING_BYTES / receiverCount, MIN_PROCESSING_SHARE_BYTES);
     return Math.min(pathBytes + Math.min(shareBytes, rate * MIN_ROUND_MS), MAX_WINDOW_BYTES);
   }
 

@@ -73,6 +73,7 @@ interface BusyOptions {
   readonly withoutTurns?: number;
   readonly withoutRelay?: number;
   readonly messages?: number;
+  readonly messageBytes?: number;
 }
 
 export class BusyGroup extends World {
@@ -89,7 +90,8 @@ export class BusyGroup extends World {
     super("lamport", 1000);
     const { quiet, withoutTurns = -1, withoutRelay, messages = MESSAGES } = options;
     this.#carry = network(this);
-    this.fragmentBytes = this.messageBytes = MESSAGE_BYTES;
+    this.fragmentBytes = MESSAGE_BYTES;
+    this.messageBytes = options.messageBytes ?? MESSAGE_BYTES;
     for (let id = 0; id < SIZE; id++) {
       this.limits = id === withoutRelay ? { ...LIMITS, ...RELEASED_LIMITS } : LIMITS;
       const remainingCount = id === quiet ? 0 : messages;
@@ -116,7 +118,8 @@ export class BusyGroup extends World {
     if (bytes[0] === RELAYED_HELLO && !message && [from, to].includes(this.#withoutTurns!)) {
       bytes[bytes.length - 19] &= ~FrameFlag.offersTurns; // Two floats follow the flags.
     }
-    if (bytes[0] === RELAYED_DATA && to.id === (from.id + 1) % SIZE) this.#observe(from, bytes);
+    const isObserved = to.id === (from.id + 1) % SIZE || to === this.#withoutTurns;
+    if (bytes[0] === RELAYED_DATA && isObserved) this.#observe(from, bytes);
     this.#carry(from, to, bytes);
   }
 

@@ -61,8 +61,8 @@ Deno.test("the others go on after a sender has died in the middle of its burst",
 });
 
 Deno.test("a sender that keeps turns free for three absent ones gives up, and sends", () => {
-  const group = new BusyGroup(SHARED_PROCESSOR);
-  group.waitUntil(() => group.bursts.length >= 2 * SIZE);
+  const group = new BusyGroup(SHARED_PROCESSOR, { messages: 150 });
+  group.waitUntil(() => group.bursts.length >= 4 * SIZE);
   const rotation = group.bursts.slice(-SIZE).map(({ sender }) => sender);
   const [absent, waiting] = [rotation.slice(3, 6), rotation[SIZE - 4]];
   for (const peer of absent) peer.remainingCount = 0;
@@ -96,13 +96,42 @@ Deno.test("senders on long paths take no turns", () => {
   assert.ok(!group.hasTakenTurns);
 });
 
-Deno.test("senders behind slow uplinks try turns, and go back to their windows", () => {
-  const group = new BusyGroup(SLOW_UPLINKS);
-  group.waitUntil(() => group.takingTurns.size > SIZE / 2);
-  group.waitUntil(() => group.takingTurns.size <= 3);
-  assert.ok(group.peers.every(({ remainingCount }) => remainingCount > MESSAGES / 2));
+Deno.test("senders behind slow uplinks try turns once, and go back to their windows", () => {
+  const group = new BusyGroup(SLOW_UPLINKS, { messages: 200 });
   const durationMs = group.finish();
-  const withoutTurnsMs = new BusyGroup(SLOW_UPLINKS, { withoutTurns: 5 }).finish();
-  // The trial costs a fixed time, which is a large part of so short a load.
-  assert.ok(durationMs < 1.5 * withoutTurnsMs, `${durationMs} ms against ${withoutTurnsMs} ms`);
+  assert.ok(group.hasTakenTurns);
+  assert.ok(group.bursts.length <= 2 * SIZE, `${group.bursts.length} bursts`);
+  const withoutTurnsMs = new BusyGroup(SLOW_UPLINKS, { messages: 200, withoutTurns: 5 }).finish();
+  // A window takes 50 ms. Turns to the end would take six times as long as no turns.
+  assert.ok(durationMs < withoutTurnsMs + 40 * 50, `${durationMs} against ${withoutTurnsMs} ms`);
+});
+
+Deno.test("an outage at the start of a backlog doesn't make slow bursts look fast", () => {
+  const group = new BusyGroup(SLOW_UPLINKS);
+  group.filter = ({ id }, _to, message) =>
+    id !== 3 || message !== null || group.now < 600 || group.now > 1300;
+  group.finish();
+  assert.ok(group.hasTakenTurns);
+  for (const peer of group.peers) {
+    assert.ok(group.bursts.filter(({ sender }) => sender === peer).length <= 3, `${peer.id}`);
+  }
+});
+
+Deno.test("a sender that joins the turns late stays, although it was faster while the others waited", () => {
+  const group = new BusyGroup(SHARED_PROCESSOR, { quiet: 7, messages: 200 });
+  const late = group.peers[7];
+  group.waitUntil(() => group.bursts.length >= 2 * SIZE);
+  late.remainingCount = MESSAGES;
+  group.waitUntil(() => group.takingTurns.has(late));
+  group.waitUntil(() => !group.takingTurns.has(late));
+  assert.equal(late.remainingCount, 0);
+});
+
+Deno.test("messages that take several turns, and the stop markers behind them, are delivered", () => {
+  const group = new BusyGroup(SHARED_PROCESSOR, { messages: 1, messageBytes: 100_000 });
+  group.waitUntil(() => group.takingTurns.size === SIZE);
+  for (const peer of group.peers) peer.group.stop(group.now);
+  group.finish();
+  group.waitUntil(() => group.peers.every((peer) => peer.group.areAllFinished));
+  assert.ok(group.bursts.length > SIZE);
 });
