@@ -1,6 +1,5 @@
 /** Reads waiting datagrams with one call of `recvmmsg`. */
 
-import { BumpAllocator } from "../../base/bump_allocator.ts";
 import type { LinuxSocket } from "./linux_socket.ts";
 import { MessageVector } from "./message_vector.ts";
 import { decodeSocketAddress, SOCKET_ADDRESS_BYTES } from "./socket_address.ts";
@@ -26,7 +25,6 @@ export class BatchReceiver {
   readonly #vector = new MessageVector(MAX_MESSAGES, MAX_MESSAGES * MESSAGE_BYTES);
   /** Each message's socket address, as words. */
   readonly #socketAddresses: Int32Array[] = [];
-  readonly #allocator = new BumpAllocator();
   /** Recent senders by a hash of their address, because decoding an address is slow. */
   readonly #senders = new Map<number, Sender>();
 
@@ -50,7 +48,7 @@ export class BatchReceiver {
     for (let message = 0; message < result; message++) {
       const start = message * MESSAGE_BYTES;
       const bytes = vector.data.subarray(start, start + vector.receivedBytes(message));
-      this.#onDatagram(this.#allocator.copy(bytes), this.#findSender(message));
+      this.#onDatagram(bytes, this.#findSender(message));
     }
     return result;
   }

@@ -43,7 +43,7 @@ export class PortableDriver implements UdpDriver {
       return 0;
     }
     const [bytes, from] = datagram;
-    this.#onDatagram(this.#allocator.copy(bytes), from as Deno.NetAddr);
+    this.#onDatagram(bytes, from as Deno.NetAddr);
     return 1;
   }
 

@@ -3,7 +3,7 @@
 /** The largest UDP payload. */
 export const MAX_UDP_BYTES = 65_535;
 
-/** Called for each datagram. Its bytes are never reused. */
+/** Called for each datagram. Its bytes are reused after the call. */
 export type DatagramCallback = (bytes: Uint8Array, from: Deno.NetAddr) => void;
 
 /** `batched` uses Linux's batching system calls; `portable` uses only Deno's API. */

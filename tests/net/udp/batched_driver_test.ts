@@ -14,7 +14,7 @@ class Loop implements Disposable {
   readonly address = udp("127.0.0.1", (this.#socket.addr as Deno.NetAddr).port);
   readonly calls = LinuxSocket.find(this.#socket);
   readonly driver = new BatchedDriver(this.#socket, this.calls, (bytes) => {
-    this.received.push(bytes);
+    this.received.push(bytes.slice());
     this.onDatagram();
   });
   received: Uint8Array[] = [];
