@@ -110,21 +110,24 @@ mpcomm_open_cache() {
 # Code that was compiled with other flags is of no use to them, and theirs would replace it. For a
 # peer's flags, see PEER_FLAGS in src/os/self_command.ts. A chat and a manager are mostly idle, and
 # would spend a third of their CPU time on optimizing code. They have a code cache of their own, because
-# a class may start all its chats on one machine.
+# a class may start all its chats on one machine. DENO_DIR is changed for such a cache.
 #
 # Sets mpcomm_nice to a command that lowers the priority, or to nothing. A backup yields the CPU to the
 # group; with a still lower priority it might read more slowly than the store is pruned.
 mpcomm_tune() {
   mpcomm_nice=
+  mpcomm_name=${2:-} # A ring node's name, unless it starts with a dash.
   case " $* " in
   ' coordinator backup '* | ' member backup '*)
     # Where setpriority is denied, as by systemd's SystemCallFilter, nice may fail or be killed.
     if { nice -n 5 /bin/sh -c :; } 2>/dev/null; then mpcomm_nice='nice -n 5'; fi ;;
   esac
   case " $* " in
-  ' tokenring '*' -- '* | ' tokenring '*' status '* | ' member status '* | ' coordinator status '*)
+  ' coordinator status'*' --watch'*) mpcomm_tuning= ;;
+  ' tokenring'*' lock '*'-- '* | " tokenring ${mpcomm_name#-} status "* | ' member status '* | ' coordinator status '*)
     # These run most of their code once. Deno caches only what V8 compiles on loading, so V8 compiles all
-    # functions then, and optimizes none. The variable also reaches a lock's guard, which shares the cache.
+    # functions then, and optimizes none. The variable also reaches a lock's guard and its temporary node,
+    # which share the cache.
     mpcomm_tuning=
     [ -w "${DENO_DIR:-}" ] || return 0 # Every start would compile everything.
     DENO_DIR=$DENO_DIR/eager

@@ -472,6 +472,10 @@ ioTest("lock and the status commands are compiled eagerly, into a cache of their
       ["coordinator status", folder, /\/eager --no-lazy,/],
       ["coordinator status", "/dev/null/deno", /\/deno $/],
       ["tokenring ada --start", folder, /(?<!eager) $/],
+      ["tokenring --name status --start", folder, /(?<!eager) $/],
+      ["tokenring ada --state status --start", folder, /(?<!eager) $/],
+      ["tokenring --start -- ada", folder, /(?<!eager) $/],
+      ["coordinator status --watch", folder, /(?<!eager) $/],
     ] as const
   ) {
     const script = `${start}\nmpcomm_tune ${line}; printf %s "$DENO_DIR $DENO_V8_FLAGS"`;
