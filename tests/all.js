@@ -336,6 +336,7 @@ import "./multicast/protocol/transport/carrier_selector_test.ts";
 import "./multicast/protocol/transport/congestion_control_test.ts";
 import "./multicast/protocol/transport/delayed_acks_test.ts";
 import "./multicast/protocol/transport/fec_test.ts";
+import "./multicast/protocol/transport/incoming_stream_test.ts";
 import "./multicast/protocol/transport/outgoing_stream_test.ts";
 import "./multicast/protocol/transport/rate_limit_test.ts";
 import "./multicast/protocol/transport/recent_repairs_test.ts";

@@ -53,7 +53,7 @@ interface Gap {
   readonly detectedAt: Millis;
   /** When to request the segments that are still missing. */
   nackAt: Millis;
-  /** When the gap was last requested, and how many of its segments. */
+  /** When the gap was last requested, and how many segments its first request named. */
   nackedAt: Millis;
   nackedCount: number;
   /** Whether the next request is a duplicate of the first one, rather than a retry. */
@@ -143,7 +143,7 @@ export class IncomingStream {
     return seq > this.#lastInOrderSeq && !this.#reorderBuffer.has(seq);
   }
 
-  /** Whether a datagram with these segments retransmits all that a gap lacks. */
+  /** Whether a datagram with these segments retransmits all that a gap has lacked. */
   isWholeRepair(firstSeq: number, count: number, now: Millis): boolean {
     const gap = this.#gapOf(firstSeq);
     return gap !== undefined && gap.nackedCount <= count && this.#isRepairDue(gap, now);
@@ -242,7 +242,6 @@ export class IncomingStream {
   /** Appends a gap's missing ranges, and returns the first segment that wasn't examined. */
   #appendMissing(gap: Gap, ranges: number[], maxLength: number): number {
     const { first, last } = gap;
-    gap.nackedCount = 0;
     // Segments that are too far ahead would be dropped on arrival.
     const end = Math.min(last, this.#lastInOrderSeq + this.#reorderLimit);
     let seq = Math.max(first, this.#lastInOrderSeq + 1);
@@ -251,7 +250,7 @@ export class IncomingStream {
       const start = seq;
       while (seq < end && !this.#reorderBuffer.has(seq + 1)) seq++;
       ranges.push(start, seq);
-      gap.nackedCount += seq - start + 1;
+      if (gap.nackedAt === -Infinity) gap.nackedCount += seq - start + 1;
     }
     return seq;
   }
