@@ -134,7 +134,9 @@ mpcomm_tune() {
     mpcomm_set DENO_V8_FLAGS --no-lazy,--no-sparkplug,--no-maglev,--no-turbofan,--min-semi-space-size=8 ;;
   ' participant'*' --stdin '* | ' coordinator remove '* | *' --help'*)
     mpcomm_tuning= ;;
-  ' peer '*) mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=60000' ;;
+  ' peer '*)
+    mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=60000,--invocation-count-for-maglev=100'
+    mpcomm_tuning=$mpcomm_tuning,--minimum-invocations-after-ic-update=30,--no-baseline-batch-compilation ;;
   ' member --data'* | ' member -'*' --data'*)
     # Most of a durable member's code runs once per sync, so by default TurboFan would keep compiling
     # for thousands of commits. Compiling sooner slows the first seconds of a load, and speeds up the rest.

@@ -30,12 +30,14 @@ export const BUNDLE_FLAGS: readonly string[] = [
 /**
  * The further flags for `mpcomm peer`; `scripts/start.sh` has the same. By default, V8's TurboFan
  * recompiles a function after 3,000 calls. In a run of a few seconds that costs more CPU time than it
- * saves, and delays messages. Long-running commands are faster with the default. The code cache only
- * fits the default flags.
+ * saves, and delays messages. The cheaper compilers start sooner instead, because a member of a large
+ * group may get only a few hundred turns. Long-running commands are faster with the default. The code
+ * cache only fits the default flags.
  */
 export const PEER_FLAGS: readonly string[] = [
   "--no-code-cache",
-  "--v8-flags=--invocation-count-for-turbofan=60000",
+  "--v8-flags=--invocation-count-for-turbofan=60000,--invocation-count-for-maglev=100," +
+  "--minimum-invocations-after-ic-update=30,--no-baseline-batch-compilation",
 ];
 
 export interface SelfCommand {
