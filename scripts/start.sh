@@ -135,7 +135,7 @@ mpcomm_tune() {
   ' participant'*' --stdin '* | ' coordinator remove '* | *' --help'*)
     mpcomm_tuning= ;;
   ' peer '*)
-    mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=60000,--invocation-count-for-maglev=100'
+    mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=300000,--invocation-count-for-maglev=100'
     mpcomm_tuning=$mpcomm_tuning,--minimum-invocations-after-ic-update=30,--no-baseline-batch-compilation ;;
   ' member --data'* | ' member -'*' --data'*)
     # Most of a durable member's code runs once per sync, so by default TurboFan would keep compiling

@@ -36,7 +36,7 @@ export const BUNDLE_FLAGS: readonly string[] = [
  */
 export const PEER_FLAGS: readonly string[] = [
   "--no-code-cache",
-  "--v8-flags=--invocation-count-for-turbofan=60000,--invocation-count-for-maglev=100," +
+  "--v8-flags=--invocation-count-for-turbofan=300000,--invocation-count-for-maglev=100," +
   "--minimum-invocations-after-ic-update=30,--no-baseline-batch-compilation",
 ];
 
