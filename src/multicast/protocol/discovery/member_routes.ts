@@ -96,12 +96,14 @@ export class MemberRoutes {
       return this.#countJoinAndCheckLimit(to, responderIds) ? { message, address: to } : null;
     }
     const source = this.#sources.get(to.id);
-    if (message.body.type !== "inside" || source === undefined) return null;
+    const { type } = message.body;
+    // A process with another members file is answered with `settings`.
+    if ((type !== "inside" && type !== "settings") || source === undefined) return null;
     if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
     // A message with view 0 doesn't count as a reply, so a joiner isn't admitted while frames can't
     // reach it.
     return {
-      message: source.isJoiner ? { ...message, view: 0 } : message,
+      message: source.isJoiner && type === "inside" ? { ...message, view: 0 } : message,
       address: source.address,
     };
   }

@@ -43,6 +43,19 @@ Deno.test("a second group behind the same host names is answered at its source",
   }
 });
 
+Deno.test("a second group with another members file gets this group's settings at its source", () => {
+  const routes = new MemberRoutes([OLD]);
+  const announcement = { type: "inside", members: [NEW] } as const;
+  routes.recordSource(
+    { group: 2, view: 0, from: NEW, body: announcement },
+    source("192.0.2.2"),
+    VIEW,
+  );
+  const body = { type: "settings", settingsHash: 7, members: [OLD] } as const;
+  const message = { ...INSIDE, view: 0, body };
+  assert.deepEqual(routes.extraCopy(message, NEW, VIEW), { message, address: source("192.0.2.2") });
+});
+
 Deno.test("a joiner that sends from the address that it advertises is reached there", () => {
   const listed = { name: "b", host: "192.0.2.1", port: 7000 };
   const moved = { ...NEW, host: "192.0.2.2" };
