@@ -137,11 +137,6 @@ mpcomm_tune() {
   ' peer '*)
     mpcomm_tuning='--no-code-cache --v8-flags=--invocation-count-for-turbofan=300000,--invocation-count-for-maglev=100'
     mpcomm_tuning=$mpcomm_tuning,--minimum-invocations-after-ic-update=30,--no-baseline-batch-compilation ;;
-  ' member --data'* | ' member -'*' --data'*)
-    # Most of a durable member's code runs once per sync, so by default TurboFan would keep compiling
-    # for thousands of commits. Compiling sooner slows the first seconds of a load, and speeds up the rest.
-    DENO_DIR=${DENO_DIR:-}/durable
-    mpcomm_tuning='--v8-flags=--invocation-count-for-turbofan=400' ;;
   ' chat '* | ' manager '*)
     DENO_DIR=${DENO_DIR:-}/unoptimized
     mpcomm_tuning='--v8-flags=--no-maglev,--no-turbofan' ;;

@@ -439,10 +439,6 @@ ioTest(
       const [line, flags] of [
         ["participant a.conf --exec join", /no-turbofan/],
         ["peer --name a", new RegExp(`^${PEER_FLAGS.join(" ")}$`)],
-        ["member --data a --machines m.txt --name a", /count-for-turbofan/],
-        ["member --machines m.txt --name a --data=a", /count-for-turbofan/],
-        ["member --machines m.txt --name a", /^$/],
-        ["member inspect --data a", /^$/],
         ["chat ada", /no-maglev/],
         ["manager", /no-maglev/],
         ["coordinator c.conf", /max-semi-space-size/],
