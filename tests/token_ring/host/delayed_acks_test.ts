@@ -42,8 +42,9 @@ Deno.test("of tokens that follow one another only the last is acknowledged", asy
 Deno.test("a node that sends no more tokens gets its ack while another node's tokens keep arriving", async () => {
   using all = new Acks();
   all.add(1, 5);
-  let sequence = 6;
   // Another node replaces it as the predecessor, and is never silent.
+  let sequence = 6;
+  all.add(2, sequence++);
   const timer = setInterval(() => all.add(2, sequence++), 0);
   // If the machine stalls briefly, the other node gets some acks too.
   await all.until(() => all.sent.includes("5 to 1"));
