@@ -214,7 +214,7 @@ class WritesWithoutComparing(Database):
 
 
 class ReadsThePast(Database):
-    """txn-rw-register --isolation strict-serializable"""
+    """txn-rw-register --isolation strict-serializable --availability 10%"""
 
     service = "seq-kv"
 
