@@ -41,6 +41,9 @@ const LARGE_GROUP_SHARE = 0.06;
 /** Among those, the share with a backlog for which the senders may take turns. */
 const TURNS_SHARE = 0.2;
 
+/** Among those, the share whose links are too slow for bursts. */
+const SLOW_TURNS_SHARE = 0.5;
+
 /**
  * The share of each kind of trivial run: with a single process, without messages, or with a perfect
  * network.
@@ -106,9 +109,12 @@ function withTurns(run: OrderSimulationOptions, random: Random): OrderSimulation
   const maxDatagramBytes = Math.max(run.maxDatagramBytes, 1400);
   const payloadBytes = 900 + random.below(random.chance(0.8) ? 400 : 6000);
   const minLimit = minHoldbackLimit(payloadBytes, maxDatagramBytes);
+  const hasSlowLinks = random.chance(SLOW_TURNS_SHARE);
+  // A sender leaves its turns only after several slow bursts.
+  const backlogBytes = hasSlowLinks ? 90_000 : 45_000;
   return {
     ...run,
-    messages: Math.ceil(45_000 / payloadBytes),
+    messages: Math.ceil(backlogBytes / payloadBytes),
     intervalMaxMs: 0,
     payloadBytes,
     maxDatagramBytes,
@@ -120,6 +126,7 @@ function withTurns(run: OrderSimulationOptions, random: Random): OrderSimulation
       delayMeanMs: roundToThousandths(random.between(1, 15)),
       lossRate: roundToThousandths(run.faults.lossRate / 10),
     },
+    ...(hasSlowLinks && { bytesPerSecond: 125 * (500 + random.below(2000)), queueBytes: 100_000 }),
   };
 }
 
