@@ -54,7 +54,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     createGenerator: (sendLine) => new ChatGenerator(random, sendLine),
   });
   const onTrace = options.trace ? createTracePrinter(terminal) : undefined;
-  const host = await openHost(options, membership, authenticator, onTrace, (event) => {
+  const onEvent = (event: ChatEvent): void => {
     session.handleEvent(event);
     if (event.type !== "listening") return;
     warnAboutAddress(
@@ -62,7 +62,9 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
       { name, group: groupSource, listen },
       terminal,
     );
-  });
+  };
+  const host = await openHost(options, membership, authenticator, signals.stop, onTrace, onEvent);
+  if (host === null) return signals.exitCode(0);
   const isAlone = () =>
     !host.memberStatuses.some(({ state, self }) => state !== "missing" && !self);
   using _hint = hintIfAlone(
@@ -119,31 +121,42 @@ async function chooseMembership(
 }
 
 /**
- * Opens the chat host. Events are buffered until the host is open, so that a failed start prints
- * only its error.
+ * Opens the chat host, or returns null if `stop` ends the wait for a manager. Events are buffered
+ * until the host is open or warns, so that a failed start prints only its error.
  */
 async function openHost(
   options: ChatOptions,
   { name, group }: Membership,
   authenticator: Authenticator,
+  stop: AbortSignal,
   onTrace: TraceListener | undefined,
   onEvent: (event: ChatEvent) => void,
-): Promise<ChatHost> {
+): Promise<ChatHost | null> {
   const { listen, link } = options;
   const bufferedReports: (() => void)[] = [];
   let emit: (report: () => void) => void = (report) => bufferedReports.push(report);
+  const stopBuffering = (): void => {
+    emit = (report) => report();
+    for (const report of bufferedReports.splice(0)) report();
+  };
   const host = await openChat({
     name,
     group,
     authenticator,
+    signal: stop,
     socketOptions: resolveSocketOptions(options),
     ...(listen === undefined ? {} : { listen }),
     ...(link === undefined ? {} : { link }),
-    onEvent: (event) => emit(() => onEvent(event)),
+    onEvent: (event) => {
+      if (event.type === "warning") stopBuffering();
+      emit(() => onEvent(event));
+    },
     onTrace: onTrace && ((event) => emit(() => onTrace(event))),
+  }).catch((error) => {
+    if (!stop.aborted) throw error;
+    return null;
   });
-  emit = (report) => report();
-  for (const report of bufferedReports) report();
+  if (host !== null) stopBuffering();
   return host;
 }
 

@@ -20,7 +20,7 @@ export type ChatEvent = {
 export interface ChatHostOptions extends
   Pick<
     NamedGroupHostOptions<ChatGroup>,
-    "name" | "group" | "listen" | "link" | "authenticator" | "socketOptions"
+    "name" | "group" | "listen" | "link" | "authenticator" | "socketOptions" | "signal"
   > {
   /** Called with each event, `listening` first. */
   readonly onEvent: (event: ChatEvent) => void;
@@ -33,7 +33,8 @@ export type ChatHost = NamedGroupHost<ChatGroup>;
 /**
  * Opens the socket, registers with the manager if there is one, and starts the member.
  *
- * @throws {Error} with a one-line message that names the address, if that fails.
+ * @throws {Error} with a one-line message that names the address, if that fails; or the
+ * signal's reason.
  * @throws {RangeError} if the name isn't in the static group.
  */
 export function openChat(options: ChatHostOptions): Promise<ChatHost> {

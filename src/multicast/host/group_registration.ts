@@ -15,6 +15,7 @@ import {
   retryWhileUnavailable,
   sendForgetRequest,
 } from "../../manager/host/manager_client.ts";
+import { CHAT_GROUP } from "../../manager/protocol/group_record.ts";
 import type { RegistrationState } from "../../manager/protocol/lease_holder.ts";
 import type { LostMember, ProcessDetails } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
@@ -74,8 +75,8 @@ export interface GroupRegistrationOptions {
    */
   readonly isAddressForwarded?: boolean | undefined;
   /**
-   * If a signal is given, a member of a program group waits for an unavailable manager until the
-   * signal aborts.
+   * If a signal is given, the member waits for an unavailable manager until the signal aborts. A
+   * chat waits only for a manager that has replied once.
    */
   readonly signal?: AbortSignal | undefined;
   /** The host to listen on for comparison servers. */
@@ -101,16 +102,20 @@ export class GroupRegistration {
    * address; or the signal's reason.
    */
   static async open(options: GroupRegistrationOptions): Promise<GroupRegistration> {
-    const { title, signal, onWarning } = options;
+    const { manager, authenticator, title, signal, onWarning } = options;
+    // A chat's user prefers an immediate error. But a process that gave up later might stay listed,
+    // and all newcomers would wait for it.
+    if (title === undefined) {
+      await fetchMemberList(manager, { signal, authenticator, group: CHAT_GROUP });
+    }
     const registration = new GroupRegistration(options);
     registration.#server = await TcpServer.listen(
       { host: options.controlHost, port: 0 },
       (connection) => registration.#refuseRequest(connection),
       { deadlineMs: 10_000, authenticator: options.authenticator },
     );
-    const retryOptions = title === undefined ? undefined : signal && { signal, onWarning };
     try {
-      await retryWhileUnavailable(() => registration.#register(), retryOptions);
+      await retryWhileUnavailable(() => registration.#register(), signal && { signal, onWarning });
     } catch (error) {
       await registration.#server.close();
       throw error;

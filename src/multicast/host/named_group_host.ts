@@ -120,7 +120,9 @@ export class NamedGroupHost<Group extends NamedGroup>
     options: NamedGroupHostOptions<Group>,
   ): Promise<NamedGroupHost<Group>> {
     const host = new NamedGroupHost(options);
-    await host.bind(await chooseListenAddress(options, host.#retryOptions));
+    // A chat, which has no title, doesn't wait for a manager that has never replied.
+    const retry = options.title === undefined ? undefined : host.#retryOptions;
+    await host.bind(await chooseListenAddress(options, retry));
     try {
       const { name, group } = options;
       if (group.kind === "static") {
@@ -205,13 +207,10 @@ export class NamedGroupHost<Group extends NamedGroup>
     ]);
   }
 
-  /**
-   * The options for retrying while the manager is down. A chat, which has no title, doesn't retry,
-   * because its user prefers an immediate error.
-   */
+  /** The options for retrying while the manager is down. */
   get #retryOptions(): RetryOptions | undefined {
-    const { title, signal, onWarning } = this.#options;
-    return title === undefined ? undefined : signal && { signal, onWarning };
+    const { signal, onWarning } = this.#options;
+    return signal && { signal, onWarning };
   }
 
   async #start(): Promise<void> {

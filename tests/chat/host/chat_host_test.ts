@@ -13,6 +13,7 @@ import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts"
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { freePort } from "../../free_ports.ts";
+import { dropOneReply } from "../../manager/host/drop_one_reply.ts";
 import { ownSecret } from "../../own_secret.ts";
 import { ioTest } from "../../permissions.ts";
 import { Waiter } from "../../waiter.ts";
@@ -308,6 +309,27 @@ ioTest(
     taken.close();
   },
 );
+
+for (const step of ["registration", "first list as a member"]) {
+  ioTest(`a member tries again if its ${step} gets no reply`, async () => {
+    const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
+    await using _manager = { [Symbol.asyncDispose]: () => manager.close() };
+    await using proxy = await dropOneReply(
+      manager.address,
+      (type) =>
+        step === "registration"
+          ? type === "register"
+          : manager.members().length > 0 && type === "list",
+    );
+    await using ada = await TestMember.open({
+      name: "ada",
+      group: { kind: "manager", manager: proxy.address },
+      signal: new AbortController().signal,
+    });
+    assert.match(ada.warnings.join("\n"), /^The manager at .* didn't answer .*; trying again$/);
+    await ada.until(() => ada.members.length === 1);
+  });
+}
 
 ioTest("an unresolvable host keeps the others waiting, and crashes no member", async () => {
   const [ada] = freeAddresses(["ada"]);

@@ -19,6 +19,7 @@ import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
+import { dropOneReply } from "../../manager/host/drop_one_reply.ts";
 import { ioTest } from "../../permissions.ts";
 import { testWith } from "../../requirements.ts";
 import { BOUND_MS, inTime, poll } from "../../waiter.ts";
@@ -228,6 +229,14 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
   await using _a = await opening;
   assert.equal(manager.members().length, 1);
   assert.equal(warnings.filter((line) => /^No manager at .*; trying again$/.test(line)).length, 1);
+});
+
+ioTest("a member that registers again doesn't take its own entry for another process", async () => {
+  await using manager = await listen();
+  await using proxy = await dropOneReply(manager.address, (type) => type === "register");
+  const { signal } = new AbortController();
+  await using _a = await open(proxy.address, "a", 1, { signal, udp: { host: "0.0.0.0", port: 1 } });
+  assert.equal(manager.members().length, 1);
 });
 
 ioTest(

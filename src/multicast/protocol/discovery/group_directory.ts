@@ -83,11 +83,13 @@ export class GroupDirectory<Entry extends ListedProcess> {
 
   /**
    * Returns the process that has this member's name at another address. Registering would replace
-   * it, which is allowed only if it doesn't reply.
+   * it, which is allowed only if it doesn't reply. This process may be listed too, if the reply to
+   * its registration was lost.
    */
   findNameHolder<Member extends Entry>(members: readonly Member[]): Member | undefined {
-    return members.find(({ name, udp }) =>
-      name === this.listedName && formatAddress(udp) !== formatAddress(this.#options.udp)
+    return members.find(({ name, id, udp }) =>
+      name === this.listedName && id !== this.#options.id &&
+      formatAddress(udp) !== formatAddress(this.#options.udp)
     );
   }
 
