@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
 import { assertRefused, portInUse, type PrintedEvent, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
@@ -196,6 +197,24 @@ ioTest("a second process with a live member's name is refused, and exits", async
   await alice.type("nothing is wrong\n");
   await delivered(bob, "alice", "nothing is wrong");
 });
+
+ioTest(
+  "a member says that it waits for a manager that has gone, and Ctrl-C ends the wait",
+  async () => {
+    let requestCount = 0;
+    const server = await TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
+      await connection.receive();
+      if (requestCount++ === 0) await connection.send({ type: "members", members: [] });
+    }, ownSecret());
+    await using running = new AsyncDisposableStack();
+    running.defer(() => server.close());
+    const address = `127.0.0.1:${server.address.port}`;
+    const alice = running.use(startHere(["chat", "alice", "--manager", address]));
+    await alice.complaint(/didn't answer .*; trying again/);
+    alice.kill("SIGINT");
+    assert.equal((await alice.end()).code, 130);
+  },
+);
 
 ioTest("with a manager the first member starts alone, and others join later", async () => {
   await using running = new AsyncDisposableStack();
