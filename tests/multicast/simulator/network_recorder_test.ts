@@ -69,10 +69,10 @@ interface ObserverLog {
   readonly faults: Fault[];
 }
 
-/** Simulates a run with a recorder, and logs every call to it. */
+/** Simulates a run with a recorder that keeps all flights, and logs every call to it. */
 function observe(options: OrderSimulationOptions) {
   const log: ObserverLog = { datagrams: [], endings: new Map(), faults: [] };
-  const recorder = new NetworkRecorder(options);
+  const recorder = new NetworkRecorder(options, Infinity);
   const observer = withOverrides<GroupObserver>(recorder, {
     onSend(datagram, now) {
       log.datagrams.push({ ...datagram, now });
