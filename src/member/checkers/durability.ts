@@ -25,7 +25,10 @@ export class DurabilityChecker implements Checker {
   readonly #sentAt = new Map<MessageNumber, Millis>();
   /** Processes that have announced a bootstrap, and haven't installed its view yet. */
   readonly #bootstrappingProcesses = new Set<ProcessNumber>();
-  readonly #bootstrappedGroups = new Set<number>();
+  /** When each group with an announced bootstrap installed its first view, by group number. */
+  readonly #bootstrappedAt = new Map<number, Millis>();
+  /** When the last message of each sequence was most recently delivered. */
+  readonly #lastDeliveredAt = new Map<Sequence, Millis>();
   /** Processes that have accepted a removal, and haven't installed the next view yet. */
   readonly #removingProcesses = new Set<ProcessNumber>();
   /**
@@ -44,6 +47,9 @@ export class DurabilityChecker implements Checker {
     const [unreportedLoss] = this.#pendingLosses.filter(({ at }) => event.at > at);
     if (unreportedLoss !== undefined) return unreportedLoss.witness;
     this.#recordEvent(event);
+    if (event.event === "delivered") {
+      this.#lastDeliveredAt.set(group.processes[event.process]!.sequence, event.at);
+    }
     this.#recordLossIfRolledBack(event, group);
     const witness = forkedSequence && this.#checkFork(forkedSequence, group, event.at);
     // Defer the verdict: the last messages of a view are delivered just before the minority warning
@@ -80,7 +86,7 @@ export class DurabilityChecker implements Checker {
         break;
       case "view":
         if (this.#bootstrappingProcesses.delete(event.process)) {
-          this.#bootstrappedGroups.add(event.group);
+          this.#bootstrappedAt.getOrInsert(event.group, event.at);
         }
         if (this.#removingProcesses.delete(event.process)) this.#lossReportedAt = event.at;
         break;
@@ -124,7 +130,7 @@ export class DurabilityChecker implements Checker {
   #checkFork(newBranch: Sequence, group: ObservedGroup, at: Millis): string | null {
     const commonPrefix = newBranch.parent!;
     if (
-      commonPrefix.length === 0 && commonPrefix.children.length <= this.#bootstrappedGroups.size
+      commonPrefix.length === 0 && commonPrefix.children.length <= this.#bootstrappedAt.size
     ) return null;
     const lostBranch = commonPrefix.children.at(-2)!;
     // If a member still has the other branch, this is a split, which `OneSequenceChecker` checks.
@@ -137,6 +143,11 @@ export class DurabilityChecker implements Checker {
     if (this.#removingProcesses.size > 0 || this.#lossReportedAt >= agreedAt) return null;
     const earlierProcess = group.processes[lostBranch.deliveredBy]!;
     const laterProcess = group.processes[newBranch.deliveredBy]!;
+    // A new group may begin like the lost one, if a survivor of that sends its messages again.
+    const bootstrappedAt = laterProcess.view && this.#bootstrappedAt.get(laterProcess.view.group);
+    if (bootstrappedAt && bootstrappedAt > (this.#lastDeliveredAt.get(lostBranch) ?? Infinity)) {
+      return null;
+    }
     return `${earlierProcess.label} had delivered m${lostBranch.message} at position ${lostBranch.length}; at ` +
       `${
         formatSeconds(at)

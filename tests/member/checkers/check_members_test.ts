@@ -170,6 +170,16 @@ Deno.test("a start with empty state after a total loss must be announced", () =>
   assert.deepEqual(lost().view(3, 2, [3]).deliver(2, 3).violated, ["durability"]);
 });
 
+Deno.test("an announced start may repeat the lost group's first message, but loses none of its own", () => {
+  const restarted = () =>
+    new HistoryWriter().deliver(2, 0, 1, 2).end("crashed", 0, 1, 2).start("a").start("b")
+      .bootstrap(3, 2, [3, 4]).deliver(1, 3, 4);
+  assert.deepEqual(restarted().deliver(3, 3, 4).violated, []);
+  assert.deepEqual(restarted().deliver(2, 4).end("crashed", 4).deliver(3, 3).violated, [
+    "durability",
+  ]);
+});
+
 Deno.test("a state transfer may replay what a program has delivered, but not take it back", () => {
   const restored = () => new HistoryWriter().add({ event: "restored", process: 0, sequence: [] });
   const replayed = restored().add({ event: "delivered", process: 0, message: 1 });
